@@ -19,7 +19,7 @@ authority_sources = files(
   'authority/lease.c', 'authority/lease_ahead.c', 'authority/lease_session.c',
   'authority/lease_queue.c', 'authority/lease_wait.c', 'authority/place_share.c',
   'authority/queue_query.c',
-  'authority/indirect_end.c',
+  'authority/heir_changes.c', 'authority/indirect_end.c',
   'authority/row_walk.c', 'authority/rows.c', 'authority/undo_log.c', 'authority/undo_store.c',
   'authority/permit.c', 'authority/rights_filter.c',
   'authority/name_order.c', 'authority/object.c', 'authority/object_cells.c',

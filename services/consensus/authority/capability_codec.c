@@ -5,7 +5,7 @@
 #include "services/consensus/authority/state_codec.h"
 
 CODEC_COVERS(struct actor, 72);
-CODEC_COVERS(struct capability, 288);
+CODEC_COVERS(struct capability, 304);
 
 /* ---- entries ---- */
 

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/actor.h"
+#include "services/consensus/authority/heir_changes.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/undo_log.h"
 
@@ -192,10 +193,12 @@ enum capability_state capability_state_of(const struct authority *authority, uin
     return CAPABILITY_LIVE;
 }
 
-static void flag(const struct authority *authority, struct capability *capability)
+static void flag(struct authority *authority, struct capability *capability)
 {
-    if (!capability->has_ended)
-        capability->ended_height = authority->undo->height;
+    if (capability->has_ended)
+        return;
+    heir_changes_note_end(authority, capability->subject);
+    capability->heights.ended = authority->undo->height;
     capability->has_ended = true;
 }
 
@@ -394,6 +397,8 @@ bool capability_make(struct authority *authority, const struct capability_plan *
 void capability_give(struct authority *authority, uint32_t slot, uint32_t to)
 {
     undo_note_row(authority, ROWS_CAPABILITIES, slot);
+    heir_changes_note_move(authority, authority->capabilities[slot].subject);
+    heir_changes_note_move(authority, to);
     unlink_subject(authority, &authority->capabilities[slot]);
     link_subject(authority, slot, to);
     capability_put(authority, slot);

@@ -1,8 +1,9 @@
 #include "services/consensus/authority/indirect_end.h"
 
+#include "common/pure/base/must.h"
+#include "services/consensus/authority/heir_changes.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_time.h"
-#include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/root.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/undo_log.h"
@@ -12,63 +13,137 @@ static uint64_t earlier(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-static uint64_t release_height(const struct authority *authority, const struct lease *lease)
+/* The smallest range that includes both. */
+static struct height_range joined(struct height_range a, struct height_range b)
 {
-    const struct capability *all = authority->capabilities;
+    if (a.to == 0 || b.to == 0)
+        return a.to == 0 ? b : a;
+    return (struct height_range){earlier(a.from, b.from), a.to > b.to ? a.to : b.to};
+}
 
-    if (!payer_is_lost(authority, lease, 0))
+/* ---- capabilities ---- */
+
+/* A root keeps the height of one release. If leases of the previous release may be left, the
+ * heights at which they were held are forgotten. */
+void indirect_end_note_era(struct authority *authority, struct capability *root)
+{
+    if (authority->cleanup.n_left > 0)
+        undo_store_forget_up_to(&authority->undo->store, root->heights.released);
+    root->heights.released = authority->undo->height;
+}
+
+static uint64_t era_end_height(const struct authority *authority, const struct lease *lease)
+{
+    const struct capability *all = authority->capabilities, *root = &all[all[lease->payer].root];
+
+    if (!root_has_ended(authority, lease))
         return NOT_ENDED;
-    uint32_t released = share_find_released(authority, lease->payer);
-    return earlier(released != SLOT_NONE ? all[released].released_height : NOT_ENDED,
-                   root_has_ended(authority, lease) ? all[all[lease->payer].root].released_height
-                                                    : NOT_ENDED);
+    return lease->era + 1 == root->era ? root->heights.released : 0;
+}
+
+static struct indirect_end own_end(const struct authority *authority, const struct lease *lease)
+{
+    const uint32_t released = share_find_released(authority, lease->payer);
+    struct indirect_end end = {.height = era_end_height(authority, lease)};
+
+    if (released == SLOT_NONE)
+        return end;
+    const uint64_t released_height = authority->capabilities[released].heights.released;
+    const struct heir_answer answer = heir_changes_ask(authority, lease);
+    const uint64_t known_height = earlier(answer.since_height, end.height);
+    if (known_height > released_height)
+        end.unknown = (struct height_range){released_height, known_height};
+    if (!answer.has_heir)
+        end.height = earlier(end.height, released_height);
+    return end;
 }
 
 static struct former_term own_term(const struct authority *authority, const struct lease *lease)
 {
     const struct lease_hand_over hand_over = lease_own_hand_over(authority, lease);
 
-    return (struct former_term){release_height(authority, lease), lease->expires_at_ms,
-                                hand_over.free_ms, hand_over.over_ms, lease_own_ttl_ms(lease)};
+    return (struct former_term){own_end(authority, lease), lease->expires_at_ms, hand_over.free_ms,
+                                hand_over.over_ms, lease_own_ttl_ms(lease)};
 }
 
-static struct ended_session *set_of(const struct authority *authority, const struct hash *id)
-{
-    return authority->ended_sessions->sets[undo_reference(id) % ENDED_SESSION_SETS];
-}
+/* ---- sessions ---- */
 
-void indirect_end_note_session(struct authority *authority, uint32_t slot)
+static uint32_t find_past(const struct authority *authority, const struct hash *id)
 {
-    const struct lease *session = &authority->leases[slot];
-    struct ended_session *set = set_of(authority, &session->id), *oldest = set;
+    const struct table *table = &authority->past_session_table;
 
-    for (struct ended_session *way = set; way < set + ENDED_SESSION_WAYS; way++)
-        if (way->term.ended_height < oldest->term.ended_height)
-            oldest = way;
-    *oldest = (struct ended_session){undo_reference(&session->id), own_term(authority, session)};
-    oldest->term.ended_height = earlier(oldest->term.ended_height, authority->undo->height);
+    return table->n > 0 ? table_find(table, id) : SLOT_NONE;
 }
 
 static struct former_term session_term(const struct authority *authority, const struct hash *id)
 {
-    const struct ended_session *set = set_of(authority, id);
-    uint32_t slot = lease_find_id(authority, id);
+    const uint32_t slot = lease_find_id(authority, id), past = find_past(authority, id);
+    const struct former_term noted =
+        past != SLOT_NONE ? authority->past_sessions[past].term : (struct former_term){0};
 
-    if (slot != SLOT_NONE)
-        return own_term(authority, &authority->leases[slot]);
-    for (const struct ended_session *way = set; way < set + ENDED_SESSION_WAYS; way++)
-        if (way->reference == undo_reference(id))
-            return way->term;
-    return (struct former_term){0};
+    if (slot == SLOT_NONE)
+        return noted;
+    struct former_term term = own_term(authority, &authority->leases[slot]);
+    term.end.unknown = joined(term.end.unknown, noted.end.unknown);
+    return term;
 }
 
-uint64_t indirect_end_of_lease(const struct authority *authority, uint32_t slot,
-                               struct lease_view *view)
+/* Each entry stands for a session or an orphan in the table of leases, so there is always room. */
+static void keep_past(struct authority *authority, const struct hash *id, struct past_session past)
+{
+    uint32_t slot = find_past(authority, id);
+
+    if (slot == SLOT_NONE)
+        slot = table_add(&authority->past_session_table, id);
+    MUST(slot != SLOT_NONE);
+    authority->past_sessions[slot] = past;
+}
+
+void indirect_end_note_inheritance(struct authority *authority, uint32_t slot)
 {
     const struct lease *lease = &authority->leases[slot];
 
-    if (view->expires_at_ms != 0)
-        return NOT_ENDED;
+    if (lease->n_members == 0)
+        return;
+    const struct former_term term = session_term(authority, &lease->id);
+    if (term.end.unknown.to != 0)
+        keep_past(authority, &lease->id, (struct past_session){term, 0});
+}
+
+static void note_member_removal(struct authority *authority, uint32_t slot)
+{
+    const struct lease *lease = &authority->leases[slot];
+    const uint32_t past = find_past(authority, &lease->session);
+    /* Making room for a new lease can remove its session, which then has never counted it. */
+    const bool was_counted = lease->next != slot || authority->cleanup.first_orphan == slot;
+
+    if (past == SLOT_NONE || !was_counted || authority->past_sessions[past].n_orphans == 0)
+        return;
+    if (--authority->past_sessions[past].n_orphans == 0)
+        table_remove(&authority->past_session_table, past);
+}
+
+void indirect_end_note_removal(struct authority *authority, uint32_t slot)
+{
+    const struct lease *lease = &authority->leases[slot];
+
+    if (!hash_is_zero(&lease->session)) {
+        note_member_removal(authority, slot);
+    } else if (lease->n_members > 0) {
+        struct former_term term = session_term(authority, &lease->id);
+        term.end.height = earlier(term.end.height, authority->undo->height);
+        keep_past(authority, &lease->id, (struct past_session){term, lease->n_members});
+    } else {
+        const uint32_t past = find_past(authority, &lease->id);
+        if (past != SLOT_NONE)
+            table_remove(&authority->past_session_table, past);
+    }
+}
+
+struct indirect_end indirect_end_of_lease(const struct authority *authority, uint32_t slot,
+                                          struct lease_view *view)
+{
+    const struct lease *lease = &authority->leases[slot];
     const struct former_term own = own_term(authority, lease);
     const struct former_term session =
         hash_is_zero(&lease->session) ? own : session_term(authority, &lease->session);
@@ -77,5 +152,6 @@ uint64_t indirect_end_of_lease(const struct authority *authority, uint32_t slot,
     view->free_at_ms = earlier(own.free_at_ms, session.free_at_ms);
     view->over_at_ms = earlier(own.over_at_ms, session.over_at_ms);
     view->ttl_ms = session.ttl_ms;
-    return earlier(own.ended_height, session.ended_height);
+    return (struct indirect_end){earlier(own.end.height, session.end.height),
+                                 joined(own.end.unknown, session.end.unknown)};
 }

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/actor.h"
+#include "services/consensus/authority/heir_changes.h"
 #include "services/consensus/authority/indirect_end.h"
 #include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/recovered.h"
@@ -54,7 +55,7 @@ void layout_fixed(struct authority *authority, struct arena *arena)
     authority->tokens = arena_take(arena, 1, sizeof(*authority->tokens));
     authority->types = arena_take(arena, 1, sizeof(*authority->types));
     authority->undo = arena_take(arena, 1, sizeof(*authority->undo));
-    authority->ended_sessions = arena_take(arena, 1, sizeof(*authority->ended_sessions));
+    authority->heir_changes = arena_take(arena, 1, sizeof(*authority->heir_changes));
     authority->objects.undo = arena_take(arena, 1, sizeof(*authority->objects.undo));
     authority->objects.scratch = arena_take(arena, OBJECT_VALUE_MAX, 1);
 }
@@ -140,6 +141,16 @@ static void lay_out_leases(struct authority *authority, struct arena *arena)
     lay_out_index(&site, &authority->lease_ids, authority->leases, sizeof(*authority->leases));
     lay_out_names(&site, &authority->lease_names, LEASE_LINE_BYTES);
     authority->objects.of_lease = column(&site, sizeof(*authority->objects.of_lease));
+    end_table(&site);
+}
+
+static void lay_out_past_sessions(struct authority *authority, struct arena *arena)
+{
+    const struct site site = begin_table(authority, &authority->past_session_table, arena,
+                                         authority->limits.leases_reserved);
+
+    site.table->capacity = site.table->n_reserved;
+    authority->past_sessions = column(&site, sizeof(*authority->past_sessions));
     end_table(&site);
 }
 
@@ -229,6 +240,7 @@ static void lay_out_objects(struct authority *authority, struct arena *arena)
 void layout_tables(struct authority *authority, struct arena *arena)
 {
     lay_out_leases(authority, arena);
+    lay_out_past_sessions(authority, arena);
     lay_out_queues(authority, arena);
     lay_out_capabilities(authority, arena);
     lay_out_objects(authority, arena);

@@ -89,8 +89,7 @@ static void drop(struct authority *authority, uint32_t slot)
     const struct lease *lease = &authority->leases[slot];
 
     undo_note_row(authority, ROWS_LEASES, slot);
-    if (lease->n_members > 0)
-        indirect_end_note_session(authority, slot);
+    indirect_end_note_removal(authority, slot);
     lease_queue_on_end(authority, slot,
                        lease->claim_ttl_ms != 0 &&
                            lease_free_after(authority, lease->expires_at_ms) <= authority->time_ms);
@@ -201,6 +200,7 @@ static uint32_t settle(struct authority *authority, struct derived *derived, uin
         return work;
     }
     undo_note_row(authority, ROWS_LEASES, slot);
+    indirect_end_note_inheritance(authority, slot);
     share_give_back(authority, lease->payer);
     share_take(authority, heir);
     lease->payer = heir;

@@ -8,6 +8,7 @@
 #include "services/consensus/authority/lease_wait.h"
 #include "services/consensus/authority/step_lapse.h"
 #include "services/consensus/authority/lease_grace.h"
+#include "services/consensus/authority/undo_log.h"
 
 #define REWIND_TAG "apm2/rewind/1"
 
@@ -62,9 +63,12 @@ static void move_lease(struct authority *authority, uint32_t slot, uint64_t from
                          ? beyond(free_at_ms, authority->time_ms)
                          : beyond(lease->renewed_at_ms, authority->time_ms + REWIND_MARGIN_MS);
 
-    if (by_ms > 0)
-        lease_set_term(authority, slot, beyond(lease->renewed_at_ms, by_ms),
-                       beyond(lease->expires_at_ms, by_ms));
+    if (by_ms == 0)
+        return;
+    /* A list of an earlier height would judge the new end by the old time, and omit the lease. */
+    undo_store_forget_up_to(&authority->undo->store, authority->undo->height);
+    lease_set_term(authority, slot, beyond(lease->renewed_at_ms, by_ms),
+                   beyond(lease->expires_at_ms, by_ms));
 }
 
 static void move_place(struct authority *authority, uint32_t slot, uint64_t from_ms)

@@ -5,6 +5,7 @@
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/indirect_end.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator_plan.h"
@@ -74,8 +75,8 @@ enum outcome namespace_replace_root(const struct act *act)
     if (asked->keep_delegations == 0)
         capability_end_children(authority, slot, BLOCK_EXPIRIES_MAX);
     if (asked->release_leases != 0) {
+        indirect_end_note_era(authority, root);
         root->era++;
-        root->released_height = authority->undo->height;
         authority->cleanup.n_left = authority->lease_table.capacity;
     }
     undo_note_row(authority, ROWS_CAPABILITIES, slot);

@@ -23,6 +23,7 @@ void row_walk_begin(struct row_walk *walk, const struct authority *authority,
     walk->slot = search->first_slot;
     walk->end_slot = end_slot < n_touched ? (uint32_t)end_slot : n_touched;
     walk->height = PRESENT;
+    walk->has_failed = false;
 }
 
 bool authority_remembers(const struct authority *authority, uint64_t height, uint64_t present)
@@ -102,7 +103,7 @@ bool authority_past_records(const struct authority *authority, struct span space
     return first != NULL;
 }
 
-static bool read_slot(struct row_walk *walk, uint32_t slot, struct row *ret_row)
+static bool read_slot(struct row_walk *walk, uint32_t slot, struct past_row *ret_row)
 {
     const struct authority *authority = walk->authority;
     const enum row_table table = walk->search.table;
@@ -121,7 +122,7 @@ static bool read_slot(struct row_walk *walk, uint32_t slot, struct row *ret_row)
         rows_space(authority, table, slot) != walk->space)
         return false;
     *ret_row = walk->height == PRESENT
-                   ? rows_at(authority, table, slot, &walk->view)
+                   ? (struct past_row){rows_at(authority, table, slot, &walk->view), false}
                    : rows_at_height(authority, table, slot, walk->height, &walk->view);
     return true;
 }
@@ -129,12 +130,15 @@ static bool read_slot(struct row_walk *walk, uint32_t slot, struct row *ret_row)
 bool row_walk_next(struct row_walk *walk, struct row *ret_row)
 {
     const struct span prefix = walk->search.prefix;
-    struct row row;
+    struct past_row found;
 
     while (walk->slot < walk->end_slot) {
-        if (read_slot(walk, walk->slot++, &row) && row.values[0].bytes.size >= prefix.size &&
-            span_eq(span_of(row.values[0].bytes.data, prefix.size), prefix)) {
-            *ret_row = row;
+        if (!read_slot(walk, walk->slot++, &found))
+            continue;
+        const struct span name = found.row.values[0].bytes;
+        if (name.size >= prefix.size && span_eq(span_of(name.data, prefix.size), prefix)) {
+            walk->has_failed |= found.is_unknown;
+            *ret_row = found.row;
             return true;
         }
     }

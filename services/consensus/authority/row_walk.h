@@ -38,6 +38,9 @@ struct row_walk {
     uint32_t space;
     uint32_t slot, end_slot;
     uint64_t height; /* UINT64_MAX: the present */
+    /* The walk has met a lease of which it cannot tell whether it was held at that height. Its rows
+     * must not be used then. This never happens at the newest height. */
+    bool has_failed;
     union row_view view;
     uint32_t undone[ROW_WALK_SLOTS]; /* by slot from the first: the number of its entry + 1 */
 };
@@ -48,7 +51,7 @@ void row_walk_begin(struct row_walk *walk, const struct authority *authority,
 
 /* May authority_past_records be asked about this height? `present` is the newest executed. */
 bool authority_remembers(const struct authority *authority, uint64_t height, uint64_t present);
-/* The same for the walks below, with this search. */
+/* The same for the walks below, with this search. Check `has_failed` after such a walk too. */
 bool authority_remembers_rows(const struct authority *authority, const struct row_search *search,
                               uint64_t height, uint64_t present);
 

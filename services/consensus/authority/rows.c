@@ -118,39 +118,45 @@ struct row rows_at(const struct authority *authority, enum row_table table, uint
 }
 
 /* Of a capability or an actor. */
-static uint64_t end_height(const struct authority *authority, enum row_table table, uint32_t slot)
+static struct indirect_end end_of(const struct authority *authority, enum row_table table,
+                                  uint32_t slot)
 {
-    return table == ROWS_CAPABILITIES && authority->capabilities[slot].has_ended
-               ? authority->capabilities[slot].ended_height
-               : NOT_ENDED;
+    bool has_ended = table == ROWS_CAPABILITIES && authority->capabilities[slot].has_ended;
+
+    return (struct indirect_end){.height = has_ended ? authority->capabilities[slot].heights.ended
+                                                     : NOT_ENDED};
 }
 
-/* `row` is a lease as it was before its indirect end, or a capability as it is after its end. */
-static void judge_height(const struct authority *authority, struct row *row, bool has_ended)
+/* The row is a lease as it was before its indirect end, or a capability as it is after its end. */
+static void judge_height(const struct authority *authority, struct past_row *past,
+                         struct indirect_end end, uint64_t height)
 {
-    if (row->table == ROWS_CAPABILITIES && !has_ended)
+    struct row *row = &past->row;
+
+    past->is_unknown = end.unknown.from <= height && height < end.unknown.to;
+    if (row->table == ROWS_CAPABILITIES && height < end.height)
         row->values[ROW_CAPABILITY_STATE].number = ROW_LIVE;
-    if (row->table == ROWS_LEASES && has_ended) {
+    if (row->table == ROWS_LEASES && height >= end.height) {
         row->values[ROW_LEASE_EXPIRES_MS].number = 0;
         row->values[ROW_LEASE_FREE_MS].number = row->over_at_ms = lease_free_after(authority, 0);
     }
 }
 
-struct row rows_at_height(const struct authority *authority, enum row_table table, uint32_t slot,
-                          uint64_t height, union row_view *room)
+struct past_row rows_at_height(const struct authority *authority, enum row_table table,
+                               uint32_t slot, uint64_t height, union row_view *room)
 {
-    struct row row;
+    struct past_row past;
 
     if (table == ROWS_LEASES) {
         room->lease = view_lease(authority, slot);
-        bool has_ended = indirect_end_of_lease(authority, slot, &room->lease) <= height;
-        row = row_of_lease(&room->lease);
-        judge_height(authority, &row, has_ended);
+        const struct indirect_end end = indirect_end_of_lease(authority, slot, &room->lease);
+        past.row = row_of_lease(&room->lease);
+        judge_height(authority, &past, end, height);
     } else {
-        row = rows_at(authority, table, slot, room);
-        judge_height(authority, &row, end_height(authority, table, slot) <= height);
+        past.row = rows_at(authority, table, slot, room);
+        judge_height(authority, &past, end_of(authority, table, slot), height);
     }
-    return row;
+    return past;
 }
 
 /* ---- rows in the undo log ---- */
@@ -167,11 +173,13 @@ QUICK void write_value(struct writer *writer, bool is_bytes, struct row_value va
     write_value(&writer, ROW_##kind == ROW_TEXT || ROW_##kind == ROW_HEX,                          \
                 row.values[ROW_##constant]);
 
-/* Two numbers follow the fields. Both are usually 0, which takes one byte: NOT_ENDED wraps around.
+/* Four numbers follow the fields. All are usually 0, which takes one byte: NOT_ENDED wraps around.
  */
-QUICK size_t finish_row(struct writer *writer, uint64_t ended_height, uint64_t grace_ms)
+QUICK size_t finish_row(struct writer *writer, struct indirect_end end, uint64_t grace_ms)
 {
-    quick_write_u64(writer, ended_height + 1);
+    quick_write_u64(writer, end.height + 1);
+    quick_write_u64(writer, end.unknown.from);
+    quick_write_u64(writer, end.unknown.to);
     quick_write_u64(writer, grace_ms);
     return writer->overflow ? 0 : writer->size;
 }
@@ -180,20 +188,20 @@ QUICK size_t finish_row(struct writer *writer, uint64_t ended_height, uint64_t g
 static size_t write_lease(const struct authority *authority, uint32_t slot, uint8_t *out)
 {
     struct lease_view lease = view_lease(authority, slot);
-    const uint64_t ended_height = indirect_end_of_lease(authority, slot, &lease);
+    const struct indirect_end end = indirect_end_of_lease(authority, slot, &lease);
     const struct row row = lease_row(&lease);
     struct writer writer = {out, ROWS_BYTES_MAX, 0, false};
 
     LEASE_FIELDS(WRITE_FIELD)
-    return finish_row(&writer, ended_height, lease.over_at_ms - lease.free_at_ms);
+    return finish_row(&writer, end, lease.over_at_ms - lease.free_at_ms);
 }
 
-static size_t write_any(struct row row, uint64_t ended_height, uint8_t *out)
+static size_t write_any(struct row row, struct indirect_end end, uint8_t *out)
 {
     struct writer writer = writer_of(out, ROWS_BYTES_MAX);
 
     row_write(&row, &writer, &writer);
-    return finish_row(&writer, ended_height, 0);
+    return finish_row(&writer, end, 0);
 }
 
 size_t rows_write(const struct authority *authority, enum row_table table, uint32_t slot,
@@ -203,20 +211,22 @@ size_t rows_write(const struct authority *authority, enum row_table table, uint3
 
     if (table == ROWS_LEASES)
         return write_lease(authority, slot, out);
-    return write_any(rows_at(authority, table, slot, &room), end_height(authority, table, slot),
-                     out);
+    return write_any(rows_at(authority, table, slot, &room), end_of(authority, table, slot), out);
 }
 
-struct row rows_read(const struct authority *authority, enum row_table table, struct span bytes,
-                     uint64_t height)
+struct past_row rows_read(const struct authority *authority, enum row_table table,
+                          struct span bytes, uint64_t height)
 {
     struct reader reader = reader_of(bytes);
-    struct row row;
+    struct indirect_end end;
+    struct past_row past;
 
-    MUST(row_read(table, &reader, &reader, &row));
-    const uint64_t ended_height = reader_u64(&reader) - 1;
+    MUST(row_read(table, &reader, &reader, &past.row));
+    end.height = reader_u64(&reader) - 1;
+    end.unknown.from = reader_u64(&reader);
+    end.unknown.to = reader_u64(&reader);
     if (table == ROWS_LEASES)
-        row.over_at_ms = row.values[ROW_LEASE_FREE_MS].number + reader_u64(&reader);
-    judge_height(authority, &row, ended_height <= height);
-    return row;
+        past.row.over_at_ms = past.row.values[ROW_LEASE_FREE_MS].number + reader_u64(&reader);
+    judge_height(authority, &past, end, height);
+    return past;
 }

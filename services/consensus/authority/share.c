@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/heir_changes.h"
 #include "services/consensus/authority/undo_log.h"
 
 uint32_t share_above(const struct authority *authority, uint32_t slot)
@@ -132,7 +133,7 @@ static inline bool is_full(const struct authority *authority, enum share_table t
     return capability->depth == 0 ? n_left == 0 : n >= n_left;
 }
 
-static bool is_full_of_leases(const struct authority *authority, uint32_t slot)
+bool share_is_full_of_leases(const struct authority *authority, uint32_t slot)
 {
     const struct table *table = &authority->lease_table;
 
@@ -143,7 +144,7 @@ uint32_t share_find_full(const struct authority *authority, uint32_t slot)
 {
     uint32_t at = slot;
 
-    while (at != SLOT_NONE && !is_full_of_leases(authority, at))
+    while (at != SLOT_NONE && !share_is_full_of_leases(authority, at))
         at = share_above(authority, at);
     if (at != SLOT_NONE)
         authority->search_hints[slot].of_leases = at + 1;
@@ -154,7 +155,7 @@ bool share_is_still_full(const struct authority *authority, uint32_t slot)
 {
     uint32_t known = authority->search_hints[slot].of_leases;
 
-    return known != 0 && is_full_of_leases(authority, known - 1);
+    return known != 0 && share_is_full_of_leases(authority, known - 1);
 }
 
 bool share_has_room(const struct authority *authority, enum share_table table, uint32_t slot,
@@ -196,6 +197,7 @@ static void set_leases(struct authority *authority, uint32_t slot, uint32_t n)
 
     if (capability->depth == 0)
         count_part(&authority->lease_parts, capability->n_leases, n);
+    heir_changes_note_count(authority, capability, n);
     capability->n_leases = n;
     share_note_busy(authority, SHARE_OF_LEASES, slot);
 }
@@ -282,12 +284,9 @@ void share_release(struct authority *authority, uint32_t slot, const struct key 
     if (capability->n_leases == 0 || capability->are_leases_over)
         return;
     uint32_t above = share_above(authority, slot);
-    uint32_t released = share_find_released(authority, above);
     undo_note_row(authority, ROWS_CAPABILITIES, slot); /* it loses its parent */
     capability->are_leases_over = true;
-    capability->released_height = released != SLOT_NONE
-                                      ? authority->capabilities[released].released_height
-                                      : authority->undo->height;
+    capability->heights.released = authority->undo->height;
     capability->releaser = *releaser;
     capability->n_made_at_release = authority->n_capabilities_made;
     capability_put(authority, slot);

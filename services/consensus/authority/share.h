@@ -23,6 +23,8 @@
 /* The capability above, as far as leases count; SLOT_NONE: there is none. */
 uint32_t share_above(const struct authority *authority, uint32_t slot);
 
+/* Of this capability alone, whatever those above it allow. */
+bool share_is_full_of_leases(const struct authority *authority, uint32_t slot);
 /* The full one among the capability and those above it; SLOT_NONE: there is room. */
 uint32_t share_find_full(const struct authority *authority, uint32_t slot);
 

@@ -52,6 +52,15 @@ struct lease {
 
 _Static_assert(EVENT_HOLDER_MAX <= UINT8_MAX && NAMESPACES_MAX <= UINT8_MAX, "a byte for each");
 
+/* The blocks that changed what a capability means for other rows. Lists of earlier heights need
+ * them (indirect_end.h, heir_changes.h). They are not a part of the state. */
+struct capability_heights {
+    uint64_t ended;         /* has_ended was set */
+    uint64_t released;      /* are_leases_over was set, or a root's era began */
+    uint64_t crossed_limit; /* its share of leases became full, or its quota got room again */
+    uint64_t last_full;     /* of a share without a quota */
+};
+
 /* A tree under each root: what a capability is cut from stands above it. When one ends, it leaves
  * its parent's children and its subject's list; all below it have ended too, but are marked in the
  * following blocks (capability_state_of). When it has no children and no lease counts for it any
@@ -92,8 +101,7 @@ struct capability {
     bool has_unmarked;       /* children have ended that are still to be marked */
     uint32_t era;            /* of a root: how often T0 has ended all its leases (root.h) */
     uint32_t first_revoked;  /* of a root: T0 has revoked this child and all older ones (root.h) */
-    /* When has_ended was set, and when its leases were ended. Not saved (indirect_end.h). */
-    uint64_t ended_height, released_height;
+    struct capability_heights heights;
 };
 
 /* The ancestor that last ruled out a capability, for each kind of search. The next search
@@ -209,7 +217,6 @@ struct object_ring {
     uint32_t n, first;
 };
 
-struct ended_sessions;
 struct undo_log;
 
 struct objects {
@@ -243,7 +250,9 @@ struct rewind {
     uint64_t total_ms; /* how far block time has gone back since genesis */
 };
 
+struct heir_changes;
 struct newest_anchor;
+struct past_session;
 struct recovered;
 struct tokens;
 struct types;
@@ -302,8 +311,12 @@ struct authority {
     struct tokens *tokens;
     struct types *types;
     struct newest_anchor *anchor;
-    struct undo_log *undo;                 /* not a part of the state */
-    struct ended_sessions *ended_sessions; /* likewise */
+
+    /* For lists of earlier heights; not a part of the state. */
+    struct undo_log *undo;
+    struct heir_changes *heir_changes;
+    struct table past_session_table; /* by id */
+    struct past_session *past_sessions;
 
     struct hash root; /* without the changes that are still to be hashed */
     struct changes changes;

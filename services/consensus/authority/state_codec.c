@@ -6,7 +6,7 @@
 #include "services/consensus/authority/token.h"
 #include "services/consensus/authority/observations.h"
 
-CODEC_COVERS(struct authority, 19240);
+CODEC_COVERS(struct authority, 19632);
 CODEC_COVERS(struct tokens, 33312);
 CODEC_COVERS(struct ledger_head, 2176);
 

@@ -1,6 +1,7 @@
 #include "services/consensus/authority/undo_log.h"
 
 #include "common/pure/base/must.h"
+#include "services/consensus/authority/heir_changes.h"
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/rows.h"
@@ -20,8 +21,10 @@ void undo_begin_block(struct authority *authority, uint64_t height, const struct
 {
     struct undo_log *log = authority->undo, *of_objects = authority->objects.undo;
 
-    if (log->height == 0)
+    if (log->height == 0) {
         log->store.complete_from = of_objects->store.complete_from = height - 1;
+        heir_changes_check_shares(authority, height - 1);
+    }
     log->height = of_objects->height = height;
     /* A namespace's revision at an earlier height would need the offset of that time. */
     if (authority->recovered->raises_tokens || authority->tokens->is_raise_due)
@@ -33,6 +36,7 @@ void undo_end_block(struct authority *authority, const struct derived *derived)
 {
     struct undo_log *log = authority->undo;
 
+    heir_changes_check_shares(authority, log->height);
     for (uint32_t space = 0; space < authority->n_spaces; space++) {
         if (derived->next_number[space] == log->n_records[space])
             continue;

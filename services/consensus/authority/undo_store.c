@@ -46,7 +46,7 @@ static const struct undo_entry *ring_pop(struct undo_ring *ring)
 
 /* ---- losses ---- */
 
-static void forget_up_to(struct undo_store *store, uint64_t height)
+void undo_store_forget_up_to(struct undo_store *store, uint64_t height)
 {
     if (height > store->complete_from)
         store->complete_from = height;
@@ -63,7 +63,7 @@ static struct undo_loss *loss_for(struct undo_store *store, const struct undo_en
         if (loss->height < oldest->height)
             oldest = loss;
     }
-    forget_up_to(store, oldest->height);
+    undo_store_forget_up_to(store, oldest->height);
     *oldest =
         (struct undo_loss){.writer = entry->writer, .table = entry->table, .space = entry->space};
     return oldest;
@@ -119,7 +119,7 @@ static void expire_kept(struct undo_store *store, uint32_t now_ms, struct object
     while (kept->first < kept->end && is_old(&kept->entries[kept->first % UNDO_ENTRIES], now_ms)) {
         const struct undo_entry *entry = ring_pop(kept);
         store->kept_weights[entry->writer] -= weight_of(entry);
-        forget_up_to(store, entry->height);
+        undo_store_forget_up_to(store, entry->height);
         free_cells(entry, cells);
     }
 }
@@ -146,7 +146,7 @@ static void push_out(struct undo_store *store, uint32_t now_ms, struct object_ce
     if (!is_old(entry, now_ms) && keep(store, entry))
         return;
     if (is_old(entry, now_ms) || entry->writer == UNDO_EVERYONE)
-        forget_up_to(store, entry->height);
+        undo_store_forget_up_to(store, entry->height);
     else
         note_loss(store, entry);
     free_cells(entry, cells);

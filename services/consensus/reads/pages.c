@@ -116,6 +116,15 @@ static struct wire_page fill_objects(const struct replica *replica,
     return object_page_fill(replica_authority(replica), &question->objects, &place, room);
 }
 
+/* The client then starts its list again, at a newer height. */
+static void refuse_forgotten(struct reads *reads, const struct asker *asker)
+{
+    reads_refuse(reads, asker, APM_ERR_TIMED_OUT,
+                 "the state changes faster than this list can be read",
+                 "name a prefix that leaves out the busy names, or read one node's list with "
+                 "--trust-node");
+}
+
 static void send_page(struct reads *reads, const struct asker *asker,
                       const struct page_question *question, bool is_witness)
 {
@@ -136,6 +145,8 @@ static void send_page(struct reads *reads, const struct asker *asker,
     }
     if (question->is_of_objects && room->objects.has_large && !question->objects.takes_large)
         reads_refuse(reads, asker, APM_ERR_BAD_INPUT, OBJECT_TOO_LARGE_TEXT, NULL);
+    else if (!question->is_of_objects && room->rows.walk.has_failed)
+        refuse_forgotten(reads, asker);
     else
         clients_answer_page(reads->clients, &asker->client, &page);
 }
@@ -203,8 +214,5 @@ void pages_answer(struct reads *reads, const struct asker *asker, struct span ar
     else if (is_remembered(reads->replica, &question))
         send_page(reads, asker, &question, query_flag(args, "witness"));
     else
-        reads_refuse(reads, asker, APM_ERR_TIMED_OUT,
-                     "the state changes faster than this list can be read",
-                     "name a prefix that leaves out the busy names, or read one node's list with "
-                     "--trust-node");
+        refuse_forgotten(reads, asker);
 }
