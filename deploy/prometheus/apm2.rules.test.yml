@@ -296,6 +296,31 @@ tests:
         eval_time: 5m
         exp_samples: []
 
+  # n1 is full after a minute, until its limit is raised. n2 refuses clients between the scrapes for a
+  # while. n3 has one place left and is busy for another reason, and n4 has not set its gauges yet.
+  - interval: 15s
+    input_series:
+      - {series: 'apm2_consensus_client_connections{cluster="c", node_id="n1"}', values: '9x3 512x20'}
+      - {series: 'apm2_consensus_client_connections_max{cluster="c", node_id="n1"}', values: '512x11 1024x12'}
+      - {series: 'apm2_consensus_busy_total{cluster="c", node_id="n2", reason="connections"}', values: '0x3 1+1x7 8x12'}
+      - {series: 'apm2_consensus_client_connections{cluster="c", node_id="n3"}', values: '511x24'}
+      - {series: 'apm2_consensus_client_connections_max{cluster="c", node_id="n3"}', values: '512x24'}
+      - {series: 'apm2_consensus_busy_total{cluster="c", node_id="n3", reason="rate"}', values: '0+1x24'}
+      - {series: 'apm2_consensus_client_connections{cluster="c", node_id="n4"}', values: '0x24'}
+      - {series: 'apm2_consensus_client_connections_max{cluster="c", node_id="n4"}', values: '0x24'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2ConnectionsFull"}
+        eval_time: 50s
+        exp_samples: []
+      - expr: ALERTS{alertname="Apm2ConnectionsFull"}
+        eval_time: 2m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2ConnectionsFull", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="Apm2ConnectionsFull", alertstate="firing", cluster="c", node_id="n2", severity="warning"}', value: 1}
+      - expr: ALERTS{alertname="Apm2ConnectionsFull"}
+        eval_time: 5m
+        exp_samples: []
+
   # Of 100 GB, n1 loses 12 GB a day, and n2 one.
   - interval: 5m
     input_series:

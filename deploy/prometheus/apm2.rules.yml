@@ -337,6 +337,19 @@ groups:
           description: "When none is left, new leases, grants or objects are refused. T0 can raise the limit."
           command: apm2 consensus status
           runbook: apm2roomlow
+      # The refusals also show a node that is full only between two scrapes.
+      - alert: Apm2ConnectionsFull
+        expr: |
+          max by (cluster, job, instance, node_id) (
+            apm2_consensus_client_connections / apm2_consensus_client_connections_max >= 1
+            or increase(apm2_consensus_busy_total{reason="connections"}[1m]) > 0)
+        for: 20s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node_id }} is at its limit of client connections"
+          description: "New clients get BUSY, but holders can renew and release. Raise client_connections_max."
+          command: apm2 consensus status
+          runbook: apm2connectionsfull
       - alert: Apm2PruningStopped
         expr: max by (cluster, job, instance, node_id) (apm2_ledger_pruning_stopped) > 0
         for: 15m # the condition

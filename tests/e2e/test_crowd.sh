@@ -5,6 +5,6 @@
 
 ulimit -n "$(ulimit -Hn)"
 CONSENSUS_PIDS=$(for node in "${NODES[@]}"; do service_pid "$node" consensus; done)
-export CONSENSUS_PIDS
+export CONSENSUS_PIDS CONSENSUS_URL=http://$E2E_NET.1:9471
 run_modules test_crowd
 pass

@@ -226,6 +226,11 @@ bool client_listener_admit(struct client_listener *listener,
     return guard_admit(listener->guard, route->connection, tenant, max);
 }
 
+uint32_t client_listener_count_admitted(const struct client_listener *listener)
+{
+    return guard_count_good(listener->guard);
+}
+
 void client_listener_blame(struct client_listener *listener,
                            const struct client_listener_route *route)
 {

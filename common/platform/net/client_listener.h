@@ -100,6 +100,7 @@ void client_listener_set_limit(struct client_listener *listener, uint32_t admitt
 bool client_listener_admit(struct client_listener *listener,
                            const struct client_listener_route *route, uint32_t tenant,
                            bool is_urgent);
+uint32_t client_listener_count_admitted(const struct client_listener *listener);
 /* The client sent something faulty. */
 void client_listener_blame(struct client_listener *listener,
                            const struct client_listener_route *route);

@@ -71,6 +71,8 @@ void guard_praise(struct connection_guard *guard, uint64_t ticket, uint32_t owne
  * takes the standing of an owner that has many more than this one, or returns false. */
 bool guard_admit(struct connection_guard *guard, uint64_t ticket, uint32_t owner,
                  uint32_t good_max);
+/* How many connections are in good standing. */
+uint32_t guard_count_good(const struct connection_guard *guard);
 void guard_blame(struct connection_guard *guard, uint64_t ticket);
 bool guard_is_good(struct connection_guard *guard, uint64_t ticket);
 bool guard_is_faulty(struct connection_guard *guard, uint64_t ticket);

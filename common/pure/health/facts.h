@@ -137,6 +137,8 @@ struct facts {
     double vote_write_s;  /* how long a vote of this node waits for its disk and signer; 1 minute */
     uint64_t n_conflicts; /* merged within an hour */
 
+    uint64_t n_connections, connections_max; /* of admitted clients; 0: the limit is not known */
+
     uint64_t n_full_shares; /* for observations, of any validator */
 
     uint64_t n_evidence; /* not acknowledged */

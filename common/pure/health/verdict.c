@@ -401,6 +401,19 @@ static void judge_shares(const struct facts *facts, struct verdict *verdict)
                    facts, "sync status");
 }
 
+/* Only actors are admitted, so a stranger cannot cause this. The node still votes and serves its
+ * clients, so it stays ready. */
+static void judge_connections(const struct facts *facts, struct verdict *verdict)
+{
+    if (facts->connections_max > 0 && facts->n_connections >= facts->connections_max)
+        reason_ask(reason_add(verdict, LEVEL_DEGRADED,
+                              "%s is at its limit of %" PRIu64
+                              " client connections and refuses new "
+                              "clients: raise the setting client_connections_max on every node",
+                              facts->validators[facts->self].id, facts->connections_max),
+                   facts, "config show");
+}
+
 static void judge_evidence(const struct facts *facts, struct verdict *verdict)
 {
     uint64_t n = facts->n_evidence;
@@ -479,6 +492,7 @@ void verdict_reach(const struct facts *facts, struct verdict *ret_verdict)
     }
     judge_evidence(facts, &verdict);
     judge_shares(facts, &verdict);
+    judge_connections(facts, &verdict);
     judge_crashes(facts, &verdict);
     judge_services(facts, &verdict);
     judge_latency(facts, &verdict);

@@ -207,7 +207,7 @@ int lease_submit(const struct invocation *invocation, enum event_type type, json
         json_decref(payload);
         return say_error(invocation, &error);
     }
-    call.session.plan.is_for_renewal = type == EVENT_LeaseRenewed;
+    call.session.plan.is_for_renewal = type != EVENT_LeaseIssued; /* a release is served too */
     struct grant_place place = grant_place_of(&call);
     if (type != EVENT_LeaseIssued && name_grant(&call, type, &place, &error) != APM_OK)
         code = say_error(invocation, &error);

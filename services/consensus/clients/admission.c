@@ -163,12 +163,19 @@ bool clients_is_admitted(const struct clients *clients, const struct client_ref 
     return client->kind != CLIENT_DOOR || client_listener_knows(clients->listener, &client->route);
 }
 
+uint32_t clients_count_admitted(const struct clients *clients)
+{
+    return clients->listener != NULL ? client_listener_count_admitted(clients->listener) : 0;
+}
+
 bool clients_admit_connection(struct clients *clients, const struct client_ref *client,
-                              const struct key *actor, bool is_urgent)
+                              const struct key *actor, enum when_full when_full)
 {
     uint32_t tenant = authority_branch_of(replica_authority_now(clients->replica), actor);
 
-    if (client_listener_admit(clients->listener, &client->route, tenant, is_urgent) || is_urgent)
+    if (client_listener_admit(clients->listener, &client->route, tenant,
+                              when_full == WHEN_FULL_RESERVE) ||
+        when_full != WHEN_FULL_REFUSE)
         return true;
     metric_add(clients->env->metrics, METRIC_busy_total, LABEL_connections, 1);
     LOG_WARN("client_refused", F_STR("why", "client_connections_max is reached"));

@@ -57,6 +57,14 @@ void clients_stop(struct clients *clients)
 
 /* ---- verified bundles ---- */
 
+/* A client that renews will come back, so it also gets a place. */
+static enum when_full when_full(const struct bundle_view *bundle)
+{
+    if (bundle->is_config || bundle_only_renews(bundle))
+        return WHEN_FULL_RESERVE;
+    return bundle_only_keeps_or_ends_leases(bundle) ? WHEN_FULL_SERVE : WHEN_FULL_REFUSE;
+}
+
 enum mempool_verdict clients_add(struct clients *clients, const struct verify_job *job)
 {
     struct mempool_item item = {
@@ -188,7 +196,7 @@ void clients_take(struct clients *clients, const struct verify_job *job, uint64_
         return;
     if (!clients_is_admitted(clients, &waiter->client) &&
         !clients_admit_connection(clients, &waiter->client, &job->bundle.body.actor,
-                                  job->bundle.is_config || bundle_only_renews(&job->bundle))) {
+                                  when_full(&job->bundle))) {
         finish(clients, waiter, id, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT);
         return;
     }

@@ -64,10 +64,19 @@ void clients_configure(struct clients *clients);
 
 /* Does the connection count towards client_connections_max already, or is it local? */
 bool clients_is_admitted(const struct clients *clients, const struct client_ref *client);
+uint32_t clients_count_admitted(const struct clients *clients);
+
+/* What a request gets if it arrives on a new connection, and the node has no place left. */
+enum when_full {
+    WHEN_FULL_REFUSE,
+    WHEN_FULL_SERVE,   /* an answer, but no place */
+    WHEN_FULL_RESERVE, /* an answer, and a place of the reserve if one is left */
+};
+
 /* For a connection that is not admitted, once the actor's signature is checked. False: refuse the
- * request. An urgent request is served even if no place is left. */
+ * request. */
 bool clients_admit_connection(struct clients *clients, const struct client_ref *client,
-                              const struct key *actor, bool is_urgent);
+                              const struct key *actor, enum when_full when_full);
 
 /* A client's bundle as it arrives, and when it comes back from the verifier threads. `working` has
  * a bit for each validator that works; it matters only for a bundle with is_config. */

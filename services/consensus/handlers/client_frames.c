@@ -145,20 +145,12 @@ static void recheck_read(struct node *node, const struct client_ref *client,
         refuse_unchecked(node, *client, read->request, err);
 }
 
-/* A client without a place still has to learn who the validators are, and the height for a renewal.
- */
-static bool needs_place(enum query_id id, struct span args)
-{
-    return id != QUERY_epochs &&
-           !(id == QUERY_account && args.size <= KIB && query_flag(args, "renewal"));
-}
-
 static void on_read(struct node *node, const struct client_ref *client, const struct key *origin,
                     const struct wire_read *read)
 {
     const enum query_id id = query_named(read->verb);
 
-    if (!reads_admit_connection(&node->reads, client, origin, read) && needs_place(id, read->args))
+    if (!reads_admit_connection(&node->reads, client, origin, read))
         refuse_full(node, *client, read->request);
     else if (id == QUERY_observations)
         relay_query(&node->relay, client, origin, read);

@@ -104,6 +104,22 @@ bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
     return true;
 }
 
+/* Before a holder can renew or release, it has to learn who the validators are, which lease is on
+ * its resource, and the height. */
+static enum when_full when_full(const struct wire_read *message)
+{
+    const enum query_id id = query_named(message->verb);
+    char resource[EVENT_RESOURCE_MAX + 1];
+
+    if (id == QUERY_epochs)
+        return WHEN_FULL_SERVE;
+    if (message->args.size > 2 * KIB)
+        return WHEN_FULL_REFUSE;
+    const bool is_for_holder = (id == QUERY_account && query_flag(message->args, "renewal")) ||
+                               (id == QUERY_leases && query_resource(message->args, resource));
+    return is_for_holder ? WHEN_FULL_SERVE : WHEN_FULL_REFUSE;
+}
+
 bool reads_admit_connection(struct reads *reads, const struct client_ref *client,
                             const struct key *connection, const struct wire_read *message)
 {
@@ -111,5 +127,5 @@ bool reads_admit_connection(struct reads *reads, const struct client_ref *client
            !authority_holds_any(replica_authority_now(reads->replica), &message->actor,
                                 reads_now_ms(reads)) ||
            !reader_proofs_check(&reads->proofs, connection, &message->actor, &message->proof) ||
-           clients_admit_connection(reads->clients, client, &message->actor, false);
+           clients_admit_connection(reads->clients, client, &message->actor, when_full(message));
 }

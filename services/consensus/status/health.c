@@ -399,6 +399,8 @@ void status_judge(const struct status *status, struct verdict *ret_verdict)
     describe_node(status, replaced, &facts);
     if (find_full_disk(status, full_disk, sizeof(full_disk)))
         facts.full_disk = full_disk;
+    facts.n_connections = clients_count_admitted(status->clients);
+    facts.connections_max = conf_u64(status->env->conf, SETTING_client_connections_max);
     add_history(status, &facts);
     verdict_reach(&facts, ret_verdict);
 }

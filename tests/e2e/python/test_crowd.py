@@ -5,10 +5,12 @@ import collections
 import concurrent.futures
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
 import tempfile
+import urllib.request
 from pathlib import Path
 
 import apm2
@@ -17,6 +19,12 @@ from support import BRIEF_TTL_S, Case, command
 
 CLUSTER = Path(os.environ["APM2_CLUSTER"])
 PIDS = [int(pid) for pid in os.environ["CONSENSUS_PIDS"].split()]
+
+
+def fetch(path):
+    """From the consensus service of n1. A status other than success raises an error."""
+    with urllib.request.urlopen(os.environ["CONSENSUS_URL"] + path, timeout=60) as answer:
+        return answer.read().decode()
 
 
 class Crowd(Case):
@@ -38,6 +46,14 @@ class Crowd(Case):
     def client(self, name):
         key = shutil.copy(os.environ["APM2_KEY"], self.home / name)
         return self.enterContext(apm2.connect(key=key, ttl=BRIEF_TTL_S))
+
+    def remote(self, user, *words):
+        """Runs a command as from another host. Each user remembers its own grants."""
+        argv = [os.environ["APM2_BIN"], "--json", "--cluster", self.genesis, *words]
+        env = {**os.environ, "XDG_STATE_HOME": str(self.home / user)}
+        done = subprocess.run(argv, capture_output=True, text=True, timeout=120, env=env)
+        self.assertEqual(done.returncode, 0, done)
+        return json.loads(done.stdout)
 
     def remote_error(self, *words):
         argv = [os.environ["APM2_BIN"], "--json", "--cluster", self.genesis, *words]
@@ -74,6 +90,62 @@ class Crowd(Case):
         self.set_limit(512)
         self.assertIsNone(newcomers[0].objects.get(self.name))
         newcomers[1].objects.put(self.name, "1")
+
+    def fill_nodes(self):
+        """Returns sessions that take all places of n1 to n3, and their reserve for renewals."""
+        command("dev", "down", "n4")  # a client needs only three nodes, so it would have room
+        sessions = [self.client(f"filler{i}") for i in range(20)]
+        for i, session in enumerate(sessions):
+            session.lease(f"{self.name}/filler{i}")
+        self.addCleanup(self.set_limit, 512)
+        self.set_limit(8)
+        return sessions
+
+    def test_full_nodes_serve_a_holder(self):
+        grants = {}
+        for option in ("holder", "token", "lease_id"):
+            for user in ("issuer", "other"):
+                words = ("lease", "issue", f"{self.name}/{option}/{user}", "--holder", "script")
+                grants[option, user] = self.remote("issuer", *words, "--ttl", "1h")
+        self.fill_nodes()
+        for (option, user), grant in grants.items():
+            with self.subTest(option=option, user=user):
+                named = (grant["resource"], "--" + option.replace("_", "-"), str(grant[option]))
+                renewed = self.remote(user, "lease", "renew", *named, "--ttl", "2h")
+                self.assertGreater(renewed["expires_ms"], grant["expires_ms"])
+                self.remote(user, "lease", "release", *named)
+                get = ("lease", "get", grant["resource"])
+                if user == "issuer":
+                    self.assertIn("is not leased", self.remote_error(*get))
+                else:  # a recall, which keeps the resource for a while
+                    [keeper] = self.remote(user, *get)["leases"]
+                    self.assertNotEqual(keeper["id"], grant["lease_id"])
+        issue = ("lease", "issue", self.name, "--holder", "new", "--ttl", "1h", "--timeout", "3s")
+        self.assertIn("client_connections_max", self.remote_error(*issue))
+
+    def test_full_nodes_say_so_and_recover(self):
+        def says_full():
+            argv = [os.environ["APM2_BIN"], "--json", "--node", "n1", "consensus", "status"]
+            done = subprocess.run(argv, capture_output=True, text=True, timeout=120)
+            return "client_connections_max" in str(json.loads(done.stdout)["reasons"])
+
+        def places_left():
+            found = re.findall(r"(?m)^apm2_consensus_client_(conn\w+)\S* (\d+)", fetch("/metrics"))
+            gauges = {name: int(value) for name, value in found}
+            return gauges["connections_max"] - gauges["connections"]
+
+        self.assertFalse(says_full())
+        sessions = self.fill_nodes()
+        self.assertTrue(says_full())
+        self.until(lambda: places_left() <= 0, "gauges at the limit")
+        fetch("/readyz")
+        self.set_limit(512)
+        self.assertFalse(says_full())
+        self.set_limit(8)
+        self.assertTrue(says_full())
+        for session in sessions:
+            session.close()
+        self.until(lambda: not says_full() and places_left() > 0, "free places")
 
     def test_a_backlog_waits_in_the_client(self):
         async def put(session, i):

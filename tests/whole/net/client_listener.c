@@ -110,6 +110,11 @@ bool client_listener_admit(struct client_listener *listener,
     return connection == NULL || connection->is_admitted;
 }
 
+uint32_t client_listener_count_admitted(const struct client_listener *listener)
+{
+    return net_count_admitted(listener->socket);
+}
+
 void client_listener_blame(struct client_listener *listener,
                            const struct client_listener_route *route)
 {
