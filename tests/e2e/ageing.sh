@@ -42,17 +42,14 @@ age_is_level() {
     [[ -n $height && $(age_status "$1" .executed_height) == "$height" ]]
 }
 
-# Restarts the node's consensus. Prints the milliseconds until it votes, and those of its CPU.
+# Restarts the node's consensus. Prints the milliseconds until it votes.
 age_restart() {
-    local began ms
+    local began
     age_await 120 age_is_level "$1" && apm2 service stop consensus --node "$1" >/dev/null || return
     began=$(age_ms)
     apm2 service start consensus --node "$1" >/dev/null || return
     age_await 120 age_is_voting "$1" || return
-    ms=$(($(age_ms) - began))
-    # A thread that has connected to the database may end just now.
-    { cat /proc/"$(age_pid "$1")"/task/*/schedstat 2>/dev/null || true; } | awk -v ms="$ms" '
-        { ns += $1 } END { print ms, int(ns / 1e6) }'
+    echo $(($(age_ms) - began))
 }
 
 # The most memory that the node's consensus has had since age_forget_peak, in KiB.

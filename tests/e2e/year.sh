@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # What test_year_events.sh and test_year_blocks.sh share: with retention on, an old cluster costs no
-# more than a young one. A restart is judged by its CPU time, which other work on the machine does
-# not lengthen.
+# more than a young one. A restart is judged by the work that it does, because times vary with the
+# machine's load.
 # shellcheck source=ageing.sh
 . "$E2E_HERE/ageing.sh"
 
@@ -30,35 +30,59 @@ year_reach() {
     done
 }
 
+# Prints what n4 has done since its start: the blocks that it replayed, the bytes of their bundles,
+# and the bytes that it read from files.
+restart_work() {
+    local line
+    line=$(grep -sh ' event=loaded ' "$DIR"/n4/log/consensus.log{.1,} | tail -n 1)
+    [[ $line =~ \ height=([0-9]+)\ replayed=([0-9]+) ]] || fail "n4 has not logged its start"
+    local height=${BASH_REMATCH[1]} n_blocks=${BASH_REMATCH[2]}
+    echo "$n_blocks" "$(query n4 "SELECT coalesce(sum(n_bytes), 0) FROM block_v1
+        WHERE height > $height - $n_blocks AND height <= $height")" \
+        "$(awk '$1 == "rchar:" { print $2 }' "/proc/$(age_pid n4)/io")"
+}
+
+FIGURES=(restart_ms replayed_blocks replayed_bytes file_bytes memory_kib disk_kib)
+declare -A maxima
+
 # The maxima over the CYCLE renewals that begin at this number: n4 is restarted, and n1 never is.
-# Sets `maxima` to: restart in ms, its CPU in ms, memory in KiB, disk in KiB.
+# Sets `maxima` for each of the FIGURES.
 year_measure() {
-    local step sample i
+    local step sample i name text=
     year_reach "$1"
-    maxima=(0 0 0 0)
+    maxima=()
     age_forget_peak n1
     for ((step = 1; step <= STEPS + 1; step++)); do
         year_reach $(($1 + step * CYCLE / STEPS))
         must age_restart n4
-        read -ra sample <<<"$(<"$WORK/said") $(age_peak_kib n1) $(age_disk_kib n1)"
-        for i in 0 1 2 3; do
-            ((sample[i] <= maxima[i])) || maxima[i]=${sample[i]}
+        read -ra sample <<<"$(<"$WORK/said") $(restart_work) $(age_peak_kib n1) $(age_disk_kib n1)"
+        ((${#sample[@]} == ${#FIGURES[@]})) || fail "expected ${FIGURES[*]}, got ${sample[*]}"
+        for i in "${!FIGURES[@]}"; do
+            name=${FIGURES[i]}
+            ((sample[i] < ${maxima[$name]-0})) || maxima[$name]=${sample[i]}
         done
     done
-    note "renewals=$1 height=$(field n1 height) restart_ms=${maxima[0]}" \
-        "restart_cpu_ms=${maxima[1]} memory_kib=${maxima[2]} disk_kib=${maxima[3]}"
-    ((maxima[3] <= retention_kib * 3 / 2 + 4 * $(age_state_kib n1))) ||
-        fail "${maxima[3]} KiB of disk are more than 1.5 times the retention and 4 states"
+    for name in "${FIGURES[@]}"; do
+        ((maxima[$name] > 0)) || fail "$name was 0 in all samples"
+        text+=" $name=${maxima[$name]}"
+    done
+    note "renewals=$1 height=$(field n1 height)$text"
+    ((maxima[disk_kib] <= retention_kib * 3 / 2 + 4 * $(age_state_kib n1))) ||
+        fail "${maxima[disk_kib]} KiB of disk are more than 1.5 times the retention and 4 states"
 }
 
-year_compare() { # YOUNG OLD
-    local young i names=("" "the CPU time of a restart" memory disk)
+# year_compare YOUNG OLD FIGURE...: none of these may grow to more than 1.3 times its value.
+year_compare() {
+    local name
+    local -A young
     year_measure "$1"
-    young=("${maxima[@]}")
+    for name in "${@:3}"; do
+        young[$name]=${maxima[$name]}
+    done
     year_measure "$2"
-    for i in 1 2 3; do
-        ((maxima[i] * 10 <= young[i] * 13 && young[i] * 10 <= maxima[i] * 13)) ||
-            fail "${names[i]} went from ${young[i]} to ${maxima[i]}"
+    for name in "${@:3}"; do
+        ((maxima[$name] * 10 <= young[$name] * 13)) ||
+            fail "$name went from ${young[$name]} to ${maxima[$name]}"
     done
     assert_agreement
     must apm2 --node n4 ledger verify-chain
