@@ -1,12 +1,44 @@
 /* What libFuzzer calls. */
 #include "tests/fuzz/fuzz.h"
 
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "common/pure/base/must.h"
+
+/* libFuzzer's own limit is in wall time, which runs out when other work has the processor. */
+#define INPUT_CPU_SECONDS_MAX 5
+
+int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 size_t LLVMFuzzerCustomMutator(uint8_t *bytes, size_t size, size_t capacity, unsigned seed);
 size_t LLVMFuzzerMutate(uint8_t *bytes, size_t size, size_t capacity);
 
+/* libFuzzer catches the abort, and saves the input. */
+static void end_slow_input(int number)
+{
+    static const char text[] = "ERROR: one input takes too much CPU time\n";
+
+    (void)number;
+    (void)!write(STDERR_FILENO, text, sizeof(text) - 1);
+    abort();
+}
+
+__attribute__((visibility("default"))) int LLVMFuzzerInitialize(int *argc, char ***argv)
+{
+    (void)argc;
+    (void)argv;
+    MUST(sigaction(SIGPROF, &(struct sigaction){.sa_handler = end_slow_input}, NULL) == 0);
+    return 0;
+}
+
 __attribute__((visibility("default"))) int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
+    const struct itimerval limit = {.it_value.tv_sec = INPUT_CPU_SECONDS_MAX};
+
+    MUST(setitimer(ITIMER_PROF, &limit, NULL) == 0);
     fuzz_run(span_of(bytes, size));
     return 0;
 }
