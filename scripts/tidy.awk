@@ -9,6 +9,10 @@ function complain(rule, text) {
 
 # The line without comments and without the insides of strings.
 function code_of(line,    out, c, two, i, n, quote) {
+    if (!in_comment && line !~ /["'\/]/)
+        return line
+    if (in_comment && !index(line, "*/"))
+        return ""
     out = ""
     quote = ""
     n = length(line)
@@ -61,7 +65,7 @@ function start_file() {
 }
 
 function note_enumerators(code) {
-    if (code ~ /(^|[^a-z_])enum( [a-z_0-9]+)? \{/)
+    if (index(code, "enum") && code ~ /(^|[^a-z_])enum( [a-z_0-9]+)? \{/)
         in_enum = 1
     if (!in_enum)
         return
@@ -142,7 +146,7 @@ BEGIN {
 function check_calls(code,    name, number) {
     # Ignoring a signal, or ceasing to, needs no handler and so no sigaction().
     gsub(/signal\([^,()]+, SIG_(IGN|DFL)\)/, "", code)
-    while (match(code, /(^|[^a-zA-Z0-9_.>])[a-z_]+\(/)) {
+    while (index(code, "(") && match(code, /(^|[^a-zA-Z0-9_.>])[a-z_]+\(/)) {
         name = substr(code, RSTART, RLENGTH)
         code = substr(code, RSTART + RLENGTH)
         gsub(/[^a-z_]/, "", name)
@@ -165,7 +169,7 @@ function check_goto(code,    name) {
 }
 
 function check_switch(code,    label) {
-    if (code ~ /(^|[^a-z_])switch \(/) {
+    if (index(code, "switch") && code ~ /(^|[^a-z_])switch \(/) {
         n_switches++
         switch_depth[n_switches] = blocks
         switch_ours[n_switches] = 0
