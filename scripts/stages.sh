@@ -2,7 +2,7 @@
 # Runs the stages of scripts/test and the parts of scripts/campaign, and counts their tests.
 #
 #   . scripts/stages.sh
-#   stage NAME MINUTES [waits|fills]     declares a stage; the function stage_NAME does its work
+#   stage NAME MINUTES [first|fills]     declares a stage; the function stage_NAME does its work
 #   begin_stages "$@"                    the arguments name stages; none means all
 #   run_stages stop|go-on                says what to do after a stage that fails
 #   end_stages                           prints a table and "N passed, N failed"
@@ -13,9 +13,15 @@
 # MINUTES only catches a test that hangs, so it is about ten times the usual duration. A stage is
 # never repeated; standstills.sh says when a single test is.
 #
-# Stages run one after another, with one exception. Those marked `waits` leave the cores partly
-# idle, so those marked `fills` run beside them at the lowest priority. Mark a stage `fills` only if
-# it does a fixed amount of work and asserts nothing about time.
+# The stages form one queue with two workers. Those marked `first` run before anything else. Then
+# the main worker runs the unmarked ones in turn, and the second worker uses the CPU time that they
+# leave, at idle priority. It calls the function prepare_NAME of each stage that has one, and then
+# runs the stages marked `fills`. At the end, both take what is left at normal priority.
+#
+# Mark a stage `fills` only if it does a fixed amount of work, has no time-outs of its own, and does
+# not compute in new sessions, which Linux would give a full share of the CPU. Time at idle priority
+# does not count towards MINUTES. prepare_NAME only builds ahead what the stage would build itself.
+# The second worker pauses while the file $APM2_TEST_QUIET exists.
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 program=$(realpath "$0")
@@ -24,11 +30,15 @@ logs=$root/build/test-logs
 cd "$root" || exit
 # shellcheck source=standstills.sh
 . scripts/standstills.sh
+# shellcheck source=passes.sh
+. scripts/passes.sh
+# shellcheck source=slices.sh
+. scripts/slices.sh
 shopt -s inherit_errexit
 
 all_stages=()
 declare -A minutes_of kind_of
-declare -A stage_environment # NAME=VALUE for a stage's process
+declare -A passes_of times_of # where memory.sh keeps a stage's progress and times
 
 stage() {
     all_stages+=("$1")
@@ -156,30 +166,57 @@ duration() {
     printf '%d min %02d s' $(($1 / 60)) $(($1 % 60))
 }
 
-# after_stage NAME: called when $results/NAME is written. A caller may define its own.
+add_up_times() { # FILE...
+    { cat "$@" || true; } | awk '{ wall += $1; cpu += $2 } END { print wall + 0, cpu + 0 }'
+}
+
+print_result() { # NAME FILE
+    local passed failed skipped repeated wall_s cpu_s remark
+    read -r passed failed skipped repeated wall_s cpu_s remark <"$2"
+    printf '%-16s %5d passed %3d failed %2d skipped %2d repeated %12s, CPU %12s%s\n' "$1" \
+        "$passed" "$failed" "$skipped" "$repeated" "$(duration "$wall_s")" "$(duration "$cpu_s")" \
+        "${remark:+  $remark}"
+}
+
+# after_stage NAME IS_CLEAN: called when $results/NAME is written. A caller may define its own.
+# IS_CLEAN is false if the stage came to its end and left a process running.
 after_stage() {
     :
 }
 
-# run_stage NAME: writes "PASSED FAILED SKIPPED REPEATED SECONDS" to $results/NAME. A stage that has
-# this file already does not run.
+# supervise stage|prepare NAME [FILE]: runs that function, at idle priority until the file exists.
+supervise() {
+    APM2_TEST_RUN=$run_id/$2/ APM2_TEST_STAGE=$2 APM2_TEST_PASSES=${passes_of[$2]-} \
+        APM2_TEST_MISSING=$results/$2.missing APM2_REPEATS=$results/$2.repeats \
+        scripts/supervise --minutes "${minutes_of[$2]}" --times "${times_of[$2]}.$1" \
+        --pause-while "$APM2_TEST_QUIET" ${3:+--idle-until "$3"} -- "$program" "--$1" "$2" \
+        2>&1 </dev/null
+}
+
+# run_stage NAME [FILE]: writes "PASSED FAILED SKIPPED REPEATED WALL_S CPU_S" to $results/NAME. With
+# a FILE for `supervise`, the output is shown only if the stage fails.
 run_stage() {
-    local name=$1 start=$SECONDS status=0 missing=$results/$1.missing log tee_pid
-    local repeats=$results/$1.repeats passed failed skipped
-    [[ ! -e $results/$name ]] || return 0
-    printf '\n== %s\n' "$name"
+    local name=$1 idle_until=${2-} start=$SECONDS status=0 missing=$results/$1.missing log tee_pid
+    local repeats=$results/$1.repeats passed failed skipped is_clean=true
+    printf '\n== %s%s\n' "$name" "${idle_until:+ (in the background: build/test-logs/$name.log)}"
     : >"$repeats"
+    flock "$results/$name.preparing" true
     # Not a pipeline, which would wait for a left-over process that holds its end.
-    exec {log}> >(exec tee "$logs/$name.log")
+    exec {log}> >(
+        [[ -z $idle_until ]] || exec >/dev/null
+        exec tee "$logs/$name.log"
+    )
     tee_pid=$!
-    APM2_TEST_RUN=$run_id/$name/ APM2_TEST_MISSING=$missing APM2_REPEATS=$repeats \
-        env ${stage_environment[$name]:+"${stage_environment[$name]}"} \
-        timeout --foreground --kill-after=10 "${minutes_of[$name]}m" "$program" --stage "$name" \
-        >&"$log" 2>&1 {log}>&- </dev/null || status=$?
+    supervise stage "$name" "$idle_until" >&"$log" {log}>&- || status=$?
     exec {log}>&-
-    ((status != 124)) || echo "$me: $name was stopped after ${minutes_of[$name]} minutes"
-    end_what_is_left "$run_id/$name/" || status=1
-    end_log "$tee_pid" || status=1
+    [[ -n $idle_until ]] || rm -f "$APM2_TEST_QUIET"
+    end_what_is_left "$run_id/$name/" || is_clean=false
+    end_log "$tee_pid" || is_clean=false
+    if ((status == 124)); then
+        echo "$me: $name was stopped after ${minutes_of[$name]} minutes"
+        is_clean=true
+    fi
+    $is_clean || status=1
     if [[ -s $missing ]]; then
         echo "$me: $name called commands that are not installed:"
         sort -u "$missing"
@@ -194,50 +231,58 @@ run_stage() {
     fi
     # A stage can fail without a failed test: it does not build, hangs, or leaves a process behind.
     ((status == 0 || failed > 0)) || failed=1
-    echo "$passed $failed $((skipped)) $(wc -l <"$repeats") $((SECONDS - start))" >"$results/$name"
-    after_stage "$name"
+    echo "$passed $failed $((skipped)) $(wc -l <"$repeats")" \
+        "$(add_up_times "${times_of[$name]}".*)" >"$results/$name"
+    after_stage "$name" "$is_clean"
+    [[ $failed == 0 || -z $idle_until ]] || cat "$logs/$name.log"
     echo "== $name: $passed passed, $failed failed in $(duration $((SECONDS - start)))"
     ((failed == 0))
 }
 
-# run_in_turn NAME...: fails only to say that the run has to stop.
-run_in_turn() {
+is_queued() { # NAME
+    [[ ! -e $results/$1 && ! -e $results/$1.taken && ! -e $results/stop ]]
+}
+
+# take_stages KIND [FILE]: runs the stages of that kind that no worker has taken yet.
+take_stages() {
     local name
-    for name in "$@"; do
-        run_stage "$name" || $keeps_going || return 1
+    for name in "${stages[@]}"; do
+        if [[ ${kind_of[$name]} == "$1" ]] && is_queued "$name" &&
+            mkdir "$results/$name.taken" 2>/dev/null; then
+            run_stage "$name" "${2-}" || $keeps_going || : >"$results/stop"
+        fi
     done
 }
 
-# The stages in `waiting`, and beside them those in `filling`.
-run_side_by_side() {
-    local filler status=0
-    printf '\n%s: in the background, output follows later: %s\n' "$me" "${filling[*]}"
-    {
-        renice -n 19 -p "$BASHPID" >/dev/null
-        run_in_turn "${filling[@]}"
-    } >"$results/background" 2>&1 &
-    filler=$!
-    run_in_turn "${waiting[@]}" || status=1
-    wait "$filler" || status=1
-    cat "$results/background"
-    return "$status"
+# A failure does not count here, because the stage repeats the work and reports it.
+prepare_stages() {
+    local name
+    for name in "${stages[@]}"; do
+        declare -F "prepare_$name" >/dev/null || continue
+        {
+            flock 9
+            is_queued "$name" || continue
+            supervise prepare "$name" "$results/$name.taken" >"$logs/$name.prepare.log" || true
+        } 9>"$results/$name.preparing"
+    done
 }
 
 run_stages() {
-    local name keeps_going=false waiting=() filling=()
+    local name keeps_going=false second_worker=
     [[ $1 != go-on ]] || keeps_going=true
+    take_stages first
     for name in "${stages[@]}"; do
-        [[ ! -e $results/$name ]] || continue
-        [[ ${kind_of[$name]} != waits ]] || waiting+=("$name")
-        [[ ${kind_of[$name]} != fills ]] || filling+=("$name")
-    done
-    for name in "${stages[@]}"; do
-        if [[ -z ${kind_of[$name]} || -z ${waiting[*]} || -z ${filling[*]} ]]; then
-            run_in_turn "$name" || break
-        elif [[ $name == "${waiting[0]}" ]]; then
-            run_side_by_side || break
+        if [[ -z ${kind_of[$name]} ]] && is_queued "$name"; then
+            { prepare_stages && take_stages fills "$results/only-fills"; } &
+            second_worker=$!
+            break
         fi
     done
+    take_stages ''
+    : >"$results/only-fills"
+    take_stages fills
+    # Its stages have their results in files, and one without a result fails the run.
+    [[ -z $second_worker ]] || wait "$second_worker" || true
 }
 
 # After Ctrl-C this also ends what a stage has started in a session of its own.
@@ -249,12 +294,13 @@ clean_up_stages() {
     rm -rf "$results"
 }
 
-# Sets `stages`. In the process of a single stage (--stage NAME) it runs that stage and exits.
+# Sets `stages`. In the process of a single stage (--stage NAME, or --prepare NAME) it calls
+# that function and exits.
 begin_stages() {
     local name
-    if [[ ${1-} == --stage ]]; then
+    if [[ ${1-} =~ ^--(stage|prepare)$ ]]; then
         note_missing_commands
-        "stage_$2"
+        "${1#--}_$2"
         exit
     fi
     stages=("$@")
@@ -266,13 +312,19 @@ begin_stages() {
             exit 64
         fi
     done
+    mapfile -t stages < <(printf '%s\n' "${stages[@]}" | awk '!seen[$0]++')
 
     mkdir -p "$logs"
     results=$(mktemp -d)
+    for name in "${stages[@]}"; do
+        times_of[$name]=$results/$name.times
+    done
+    export APM2_TEST_SCRATCH=$results APM2_TEST_QUIET=$results/quiet
     export APM2_STANDSTILLS=$results/standstills
     : >"$APM2_STANDSTILLS"
     watch_for_standstills >/dev/null 2>&1 &
     trap clean_up_stages EXIT
+    trap 'exit 129' HUP
     trap 'exit 130' INT
     trap 'exit 143' TERM
 }
@@ -283,7 +335,7 @@ need_packages() {
 }
 
 end_stages() {
-    local name passed failed skipped repeated seconds remark failures=() is_complete=true
+    local name passed failed skipped repeated failures=() is_complete=true
     local n_passed=0 n_failed=0 n_skipped=0 n_repeated=0
     echo
     for name in "${stages[@]}"; do
@@ -292,9 +344,8 @@ end_stages() {
             is_complete=false
             continue
         fi
-        read -r passed failed skipped repeated seconds remark <"$results/$name"
-        printf '%-16s %5d passed %3d failed %2d skipped %2d repeated %13s%s\n' "$name" "$passed" \
-            "$failed" "$skipped" "$repeated" "$(duration "$seconds")" "${remark:+  $remark}"
+        print_result "$name" "$results/$name"
+        read -r passed failed skipped repeated _ <"$results/$name"
         n_passed=$((n_passed + passed))
         n_failed=$((n_failed + failed))
         n_skipped=$((n_skipped + skipped))

@@ -30,7 +30,8 @@ gateway_start tested "$E2E_NET.11" --gateway-proposals "$DIR"
 cd "$WORK" || fail "no folder to work in"
 SCHEMATHESIS_HOOKS=$E2E_HERE/python/schema_hooks.py PYTHONDONTWRITEBYTECODE=1 no_proxy='*' \
     "$venv/bin/schemathesis" run "$url/v1/openapi.json" --header "Authorization: Bearer $token" \
-    --checks all --max-examples "${SCHEMA_EXAMPLES:-100}" --seed "${SCHEMA_SEED:-$RANDOM}" \
+    --checks all --max-examples "${SCHEMA_EXAMPLES:-100}" \
+    --seed "${SCHEMA_SEED:-${E2E_SEED:-$RANDOM}}" \
     --request-timeout 60 --no-color >schemathesis.log 2>&1 ||
     fail "$(tail -n 1 schemathesis.log): see $WORK/schemathesis.log"
 gateway_expect 200 "the caller has kept its rights" "$url/v1/objects" -u "tester:$token"

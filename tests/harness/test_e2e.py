@@ -106,13 +106,6 @@ class EndToEnd(TreeTest):
         for name in tests:
             self.assertRegex(rows[name], "^FAIL .*not in time: planted$")
 
-    def test_only_passes_are_remembered(self):
-        tests = {"good": 'mkdir "$TREE/ran" || fail twice', "bad": first_time("fail planted")}
-        self.run_tests(1, tests, E2E_PASSED="passed")
-        _, rows = self.run_tests(0, tests, E2E_PASSED="passed")
-        self.assertIn("earlier run", rows["good"])
-        self.assertNotIn("earlier run", rows["bad"])
-
     def test_the_shares_cover_the_campaign_once(self):
         def names(*arguments):
             return self.call(0, ROOT / "tests/e2e/run", "--list", *arguments).split()

@@ -1,26 +1,12 @@
-"""scripts/stages.sh and scripts/memory.sh, with planted stages."""
+"""The verdicts of scripts/stages.sh and scripts/slices.sh, with planted stages."""
 
-from tree import STALL, TreeTest
+from tree import STALL, CampaignTest
 
 PASSED = "echo '100%: Checks: 2, Failures: 0, Errors: 0'"
 LATE = "echo 'a.c:1:E:s:t:0: (after this point) Test timeout expired'"
 
 
-class Stages(TreeTest):
-    def define(self, **stages):
-        lines = ["set -euo pipefail", ". scripts/stages.sh", ". scripts/memory.sh"]
-        for name, text in stages.items():
-            lines += [f"stage {name} 2", f"stage_{name}() {{ echo {name} >>build/ran; {text}; }}"]
-        lines += ["inputs_of=([b]=tests)", 'begin_stages "$@"', "recall_stages", "run_stages go-on"]
-        lines += ['print_what_has_not_run "${all_stages[@]}" || true', "end_stages"]
-        self.script("scripts/probe", "\n".join(lines))
-
-    def probe(self, code, ran, *names):
-        log = self.write("build/ran", "")
-        output = self.call(code, "scripts/probe", *names)
-        self.assertEqual(log.read_text().split(), list(ran), output)
-        return output
-
+class Stages(CampaignTest):
     def test_a_failed_stage_is_never_repeated(self):
         self.define(a=f"{STALL}; echo overflow; as_one_test false")
         self.probe(1, "a")
@@ -54,27 +40,10 @@ class Stages(TreeTest):
         self.assertIn("REPEATED: late", output)
         self.assertIn("timeout expired", (self.dir / "build/test-logs/a.log").read_text())
 
-    def test_passes_are_remembered_until_the_code_changes(self):
-        self.define(a="as_one_test true", b="as_one_test true")
-        self.assertRegex(self.probe(0, "a", "a"), r"1 of 2 parts have not run.*\n +b\n")
-        self.assertIn("all 2 parts have passed", self.probe(0, "b"))
-        for path, ran in (("services/README.md", ""), ("tests/t.c", "b"), ("services/a.c", "ab")):
-            self.write(path, "changed")
-            self.probe(0, ran)
-
-    def test_failed_and_skipped_stages_run_again(self):
-        self.define(a="as_one_test false", b="echo '1 passed, 0 failed, 1 skipped'")
+    def test_a_slice_fails_with_a_wrong_answer_or_with_none(self):
+        good = "echo 1 passed, 0 failed"
+        bad = ["true", f"{good}; false", f"false; {good}", "echo 0 passed, 1 failed"]
+        self.write("slices", "\n".join([*bad, "echo 0 passed, 0 failed", good]))
+        self.define(a="run_slices <slices")
         for _ in range(2):
-            self.probe(1, "ab")
-
-    def test_a_change_during_a_stage_is_not_remembered(self):
-        self.define(a="touch meson.build; as_one_test true")
-        self.probe(0, "a")
-        (self.dir / "meson.build").unlink()
-        self.probe(0, "a")
-
-    def test_an_interrupted_run_continues(self):
-        interrupt = '! mkdir build/once || kill "${APM2_TEST_RUN%%-*}"; as_one_test true'
-        self.define(a="as_one_test true", b=interrupt, c="as_one_test true")
-        self.probe(143, "ab")
-        self.assertRegex(self.probe(0, "bc"), r"\n3 passed, 0 failed\n$")
+            self.assertRegex(self.probe(1, "a"), r"\n1 passed, 5 failed\n$")

@@ -28,6 +28,9 @@ class TreeTest(unittest.TestCase):
         path.write_text(text)
         return path
 
+    def read(self, name):
+        return (self.dir / name).read_text()
+
     def script(self, name, text):
         self.write(name, f"#!/bin/bash\n{text}\n").chmod(0o755)
 
@@ -39,3 +42,28 @@ class TreeTest(unittest.TestCase):
         )
         self.assertEqual(done.returncode, code, done.stdout)
         return done.stdout
+
+
+def wait_for(file):
+    return f"until [[ -e {file} ]]; do sleep 0.1; done"
+
+
+class CampaignTest(TreeTest):
+    def define(self, *lines, **stages):
+        """Replaces the parts of scripts/campaign. The lines follow their declarations."""
+        head, _, rest = (ROOT / "scripts/campaign").read_text().partition("\n# ---- ")
+        parts = [
+            f"stage {name} 4\nstage_{name}() {{ echo {name} >>build/ran; {text}; }}"
+            for name, text in stages.items()
+        ]
+        tail = rest[rest.index("# ---- running") :]
+        self.write("scripts/campaign", "\n".join([head, "extra=()", *parts, *lines, tail]))
+        self.script("scripts/packages", "")
+        self.script("scripts/build", "[[ ! -e build/build.ninja ]] || ninja -C build")
+
+    def probe(self, code, ran, *arguments, **env):
+        """Runs the campaign. `ran` has the words that it must write to build/ran."""
+        log = self.write("build/ran", "")
+        output = self.call(code, "scripts/campaign", *arguments, **env)
+        self.assertCountEqual(log.read_text().split(), list(ran), output)
+        return output
