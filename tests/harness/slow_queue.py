@@ -47,3 +47,8 @@ class Queue(CampaignTest):
         self.define(a="setsid --fork python3 burn.py | cat; as_one_test true")
         row = re.search(r"\na .*CPU +0 min (?!00)\d+ s", self.probe(0, "a"))[0]
         self.assertIn(row, "\n" + self.probe(0, "", "--status"))
+
+    def test_a_stage_does_not_inherit_ignored_signals(self):
+        self.define(a='as_one_test test -z "$(trap -p HUP INT QUIT)"')
+        self.write("build/ran", "")
+        self.call(0, "env", "--ignore-signal=HUP,INT,QUIT", "scripts/campaign")
