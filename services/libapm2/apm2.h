@@ -521,6 +521,7 @@ struct apm2_proof_options {
     bool with_content;   /* the whole bundle, or the derived event */
     uint64_t timeout_ms; /* 0: 10 s */
     const char *object;
+    bool without_voters; /* of an approval: the form that verifiers of 0.2.0 accept */
 };
 /* apm2_call_json gives the file's text, which has been verified. Besides a node's refusals, the
  * errors are NOT_CURRENT (too few validators signed) and UNDECIDED (they did not sign the same). */

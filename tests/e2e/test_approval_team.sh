@@ -66,6 +66,10 @@ shows '.approvals | length == 1'
 expect 0 apm2 object list deploy/ --state used --limit 1 --json
 shows '.count == 2 and [.objects[].state] == ["used"]'
 
+expect 0 apm2 proof get --object "$refund" --without-voters
+shows '.object | has("state") and (has("requester") or has("need") or has("yes") | not)'
+expect 64 apm2 proof get --lease any --without-voters
+
 # Both verifiers print the same, and neither accepts other voters.
 must apm2 proof get --object "$refund" --output proof.json
 jq '.object.no = .object.yes[:1]' proof.json >forged.json

@@ -32,6 +32,7 @@ static enum apm_err read_options(const struct invocation *invocation,
         .nonce = invocation->option[OPTION_nonce],
         .bundle = invocation->n_args > 0 ? invocation->args[0] : NULL,
         .with_content = has_option(invocation, OPTION_content),
+        .without_voters = has_option(invocation, OPTION_without_voters),
     };
     if (invocation->n_args + is_lease + is_object + has_option(invocation, OPTION_seq) != 1)
         return command_fail(
@@ -189,6 +190,8 @@ int cmd_proof_get(const struct invocation *invocation)
     struct apm2_error_detail why;
     char *text = NULL;
 
+    if (has_option(invocation, OPTION_without_voters) && !has_option(invocation, OPTION_object))
+        return say_usage(invocation, "--without-voters goes with --object");
     if (has_option(invocation, OPTION_observation) || has_option(invocation, OPTION_kind))
         return prove_observation(invocation);
     if (read_options(invocation, &options, &error) != APM_OK)

@@ -21,6 +21,7 @@ static void prove(struct job *job, job_fn *then)
                                                .nonce = job_text(job, "nonce"),
                                                .seq = job_number(job, "seq", 0),
                                                .with_content = job_flag(job, "content"),
+                                               .without_voters = job_flag(job, "without_voters"),
                                                .timeout_ms = job->timeout_ms};
 
     job_await(job, apm2_call_proof(job->session, &options, &job->call, &job->why), then);
@@ -34,7 +35,9 @@ static void prove_name(struct job *job)
 static const struct shape lease_input =
     OBJECT_OF(NULL, MUST_HAVE("resource", shape_name, "The resource's name."), NONCE_MEMBER);
 static const struct shape object_input =
-    OBJECT_OF(NULL, MUST_HAVE("name", shape_object_name, "The object's name."), NONCE_MEMBER);
+    OBJECT_OF(NULL, MUST_HAVE("name", shape_object_name, "The object's name."), NONCE_MEMBER,
+              MAY_HAVE("without_voters", shape_flag,
+                       "Leave out an approval's requester and voters, for verifiers of 0.2.0."));
 
 const struct operation op_proof_lease = {
     .id = "proveLease",

@@ -76,7 +76,7 @@ static bool name_present(const struct apm2_proof_options *options, struct claim 
 static bool name_claim(const struct apm2_proof_options *options, const char *space,
                        struct claim *claim, struct apm2_error_detail *ret_detail)
 {
-    if (options->size < sizeof(*options))
+    if (options->size < offsetof(struct apm2_proof_options, without_voters))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "size: set it to sizeof(struct apm2_proof_options)");
     if (!take_word(options->space != NULL ? options->space : space, "a namespace's name",
@@ -110,6 +110,9 @@ struct apm2_call *call_proof(struct apm2_session *session, const struct apm2_pro
         uint64_t timeout_ms = options->timeout_ms != 0 ? options->timeout_ms : PROOF_TIMEOUT_MS;
         call = call_new(session, mode, &kind, timeout_ms);
         call->has_default_timeout = options->timeout_ms == 0;
+        question.without_voters =
+            options->size > offsetof(struct apm2_proof_options, without_voters) &&
+            options->without_voters;
         question.owner = &call->task;
         *fetch_of(call) = proof_fetch_new(&question, options->with_content, timeout_ms);
     }

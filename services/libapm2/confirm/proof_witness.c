@@ -18,8 +18,8 @@ json_t *proof_question_args(const struct proof_question *question)
         return json_pack("{s:s, s:s, s:s}", "namespace", claim->space, "resource", claim->resource,
                          "nonce", claim->nonce);
     case CLAIM_OBJECT:
-        return json_pack("{s:b, s:s, s:s, s:s}", "votes", 1, "namespace", claim->space, "name",
-                         claim->object.name, "nonce", claim->nonce);
+        return json_pack("{s:b, s:s, s:s, s:s}", "votes", !question->without_voters, "namespace",
+                         claim->space, "name", claim->object.name, "nonce", claim->nonce);
     case CLAIM_RECORD:
         return json_pack("{s:s, s:I}", "namespace", claim->space, "seq", (json_int_t)claim->seq);
     case CLAIM_BUNDLE:

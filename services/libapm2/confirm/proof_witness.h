@@ -16,6 +16,7 @@ struct proof_question {
     /* Its kind and the names that select it: namespace, resource or object, and nonce; namespace
      * and seq; or the bundle's id as subject. */
     struct claim claim;
+    bool without_voters;
     uint64_t began_ms;
 };
 

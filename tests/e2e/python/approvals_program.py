@@ -38,6 +38,8 @@ with (
     asyncio.run(cancel(second))
     assert error_of(lambda: robot.approvals.use(second)) == "STEP_WRONG_STATE"
     assert robot.approvals.use(first)["end"] == "used"
+    assert '"requester"' in robot.objects.prove(first)
+    assert '"requester"' not in robot.objects.prove(first, without_voters=True)
     assert error_of(lambda: alice.approvals.retract(first)) == "VOTE_TOO_LATE"
     assert [policy["policy"] for policy in robot.approvals.policies()] == ["deploy", "other"]
 print(first)

@@ -306,6 +306,9 @@ class Approvals(Case):
         self.refused(409, "STEP_WRONG_STATE", asker.post, "approvals/use", **named)
         proof = asker.get("proofs/record", seq=used["seq"], content=True)
         self.assertEqual(verify(proof)["content"]["events"][0]["type"], "adjudication.Used")
+        self.assertEqual(len(asker.get("proofs/object", name=request["id"])["object"]["yes"]), 2)
+        proof = asker.get("proofs/object", name=request["id"], without_voters=True)
+        self.assertNotIn("yes", verify(proof)["object"])
 
         second, third = (asker.post("approvals/request", **wish)["id"] for _ in range(2))
         self.assertEqual(voters[0].post("approvals/deny", id=second)["no"], 1)

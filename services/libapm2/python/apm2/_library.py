@@ -124,6 +124,7 @@ class ProofOptions(Structure):
         ("with_content", c_bool),
         ("timeout_ms", c_uint64),
         ("object", c_char_p),
+        ("without_voters", c_bool),
     ]
 
 

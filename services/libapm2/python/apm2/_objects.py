@@ -299,10 +299,13 @@ class Requests:
         *,
         namespace: str | None = None,
         timeout: Duration | None = 10,
+        without_voters: bool = False,
     ) -> Request[str]:
         """A proof of the object as it is now, or of its absence, as the text of its file. `nonce`
-        is the verifier's. apm2_proof.verify checks it, with genesis alone."""
+        is the verifier's. apm2_proof.verify checks it, with genesis alone. `without_voters` gives
+        the proof of an approval the form that verifiers of version 0.2.0 accept."""
         options = self._options(ProofOptions, namespace, timeout)
+        options.without_voters = without_voters
         options.object = _name(name)
         options.nonce = _values.optional_text(None if nonce is None else str(nonce), "nonce")
         return Request(library.apm2_call_proof, options, Call.text)
