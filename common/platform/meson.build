@@ -7,6 +7,7 @@ platform_sources = files(
   'json/json_input.c', 'json/json_read.c', 'json/json_split.c', 'json/msgpack_json.c', 'json/row_json.c',
   'keys/caller_file.c',
   'keys/card.c', 'keys/card_record.c', 'keys/genesis.c', 'keys/genesis_create.c', 'keys/genesis_parse.c',
+  'keys/genesis_start.c',
   'keys/encrypted_key.c', 'keys/genesis_read.c', 'keys/genesis_unique.c', 'keys/kernel_schema.c',
   'keys/keyfile.c', 'keys/keygen.c', 'keys/membership.c', 'keys/passphrase.c', 'keys/pkcs8.c',
   'keys/key_text.c', 'keys/lineage.c', 'keys/pem.c', 'keys/private_file.c', 'keys/succession.c',

@@ -15,6 +15,10 @@ static bool is_known_schema(const struct genesis *genesis, const struct hash *sc
     for (uint32_t i = 0; i < genesis->n_schemas; i++)
         if (hash_eq(&genesis->schemas[i].digest, schema))
             return true;
+    /* The compatible form leaves out the schemas that its starting rules bring. */
+    for (enum event_type type = 0; genesis->is_compatible_form && type < EVENT_NONE; type++)
+        if (event_rules(type) <= genesis->rules_version && hash_eq(&genesis->digests[type], schema))
+            return true;
     return false;
 }
 

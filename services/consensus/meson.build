@@ -90,6 +90,7 @@ consensus_parts = files(
   'streams/name_index.c', 'streams/streams.c',
   'reads/prove_certificate.c', 'reads/prove_record.c', 'reads/prove_sign.c',
   'reads/object_page.c', 'reads/prove_state.c', 'clients/past_revisions.c',
+  'epochs/announce.c',
   'epochs/approve.c', 'epochs/joining.c', 'epochs/newest.c', 'epochs/next_keys.c',
   'epochs/proofs.c', 'epochs/recover.c', 'epochs/recovery.c', 'epochs/seating.c',
   'epochs/kept_cards.c', 'epochs/outcasts.c', 'epochs/pause.c', 'epochs/standing.c',

@@ -21,8 +21,14 @@ for node in "${NODES[@]}"; do
     cmp -s "$WORK/n1" "$WORK/$node" || fail "$node lists other schemas than n1"
 done
 jq -r '.[] | "\(.type) \(.digest)"' "$WORK/n1" | sort >"$WORK/listed"
-jq -r '.schemas[] | "\(.type) \(.digest)"' "$DIR/genesis.json" | sort >"$WORK/bound"
 [[ -s $WORK/listed ]] || fail "no schemas"
+# Only the plain form of genesis lists the schemas of later rules, too.
+rules=$(apm2 governance parameters --json | jq .parameters.rules_version)
+must apm2 consensus genesis create --output "$WORK/plain.json" --parameter "rules_version=$rules" \
+    --card="$DIR"/{n1/keys/n1,n2/keys/n2,n3/keys/n3,n4/keys/n4}.card.json \
+    --t0-key "$DIR/t0/t0-1.pem" --actor-key "$DIR/operator.pem"
+jq -r '.schemas[] | "\(.type) \(.digest)"' "$DIR/genesis.json" "$WORK/plain.json" |
+    sort -u >"$WORK/bound"
 diff "$WORK/listed" "$WORK/bound" >&2 || fail "not what genesis binds"
 [[ $(jq -r '.[11:16] | map(.type) | join(" ")' "$WORK/n1") == "ParameterChanged ValidatorAdded \
 RootSetChanged ValidatorKeyRotated ValidatorReinstated" ]] || fail "not in the order of version 0.1"

@@ -35,7 +35,7 @@ int main(int argc, char **argv)
     char line[256];
 
     MUST(argc == 2 && sodium_init() >= 0);
-    if (genesis_read(argv[1], &genesis, &detail) != APM_OK) {
+    if (genesis_read_as_client(argv[1], &genesis, &detail) != APM_OK) {
         (void)fprintf(stderr, "verify_pipe: %s\n", detail.text);
         return 1;
     }

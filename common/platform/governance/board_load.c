@@ -19,7 +19,7 @@
 static enum apm_err read_root(const char *path, struct board *board, struct error_detail *detail)
 {
     struct genesis *genesis = NULL;
-    enum apm_err err = genesis_read(path, &genesis, detail);
+    enum apm_err err = genesis_read_as_client(path, &genesis, detail);
     if (err != APM_OK)
         return err;
     board->chain = genesis->chain;

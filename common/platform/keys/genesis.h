@@ -7,7 +7,8 @@
  * root id and the chain id are the same hash.
  *
  * genesis_read checks everything, cards' and T0 signatures included; whoever holds
- * a struct genesis from it need not check again.
+ * a struct genesis from it need not check again. genesis_start.h explains the two forms
+ * of the document.
  */
 #ifndef APM2_GENESIS_H
 #define APM2_GENESIS_H
@@ -81,6 +82,7 @@ struct genesis {
     uint64_t rules_version;
     uint64_t created_ms;
     struct genesis_parameters parameters;
+    bool is_compatible_form; /* of the document; the other fields have the values in force */
     struct key t0[GENESIS_T0_MAX];
     uint32_t n_t0;
     uint32_t t0_threshold;
@@ -91,6 +93,7 @@ struct genesis {
     struct genesis_schema schemas[GENESIS_SCHEMAS_MAX];
     uint32_t n_schemas;
     /* Derived. */
+    char too_new[ID_BYTES_MAX + 24]; /* a "NAME=N" that this program cannot execute, or empty */
     struct hash chain;
     struct validator_set set; /* epoch 1; check = sig_check_ed25519 */
     /* By type, the schema digest that its events carry: the one in `schemas`, or for a type of
@@ -128,6 +131,10 @@ WARN_UNUSED enum apm_err genesis_from_json(const json_t *json, struct genesis **
 
 WARN_UNUSED enum apm_err genesis_read(const char *path, struct genesis **ret_genesis,
                                       struct error_detail *ret_detail);
+/* The same for a program that executes and replays no blocks. It also accepts rules and parameters
+ * that are newer than this program. */
+WARN_UNUSED enum apm_err genesis_read_as_client(const char *path, struct genesis **ret_genesis,
+                                                struct error_detail *ret_detail);
 /* GENESIS if the development version before 0.1.0 wrote the file. Any other file passes, even a
  * missing one. genesis_read includes this check. */
 WARN_UNUSED enum apm_err genesis_refuse_development(const char *path,

@@ -3,6 +3,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/genesis_parse.h"
+#include "common/platform/keys/genesis_start.h"
 #include "common/pure/base/must.h"
 
 static void set_new(json_t *object, const char *key, json_t *value)
@@ -15,16 +16,6 @@ static json_t *text_json(const char *text)
 {
     json_t *value = json_string(text);
     return value != NULL ? value : json_string("");
-}
-
-static json_t *parameters_json(const struct genesis_parameters *parameters)
-{
-    json_t *json = json_object();
-#define SET_PARAMETER(name, max, fallback, min)                                                    \
-    set_new(json, #name, json_integer((json_int_t)parameters->name));
-    GENESIS_PARAMETERS(SET_PARAMETER)
-#undef SET_PARAMETER
-    return json;
 }
 
 static json_t *t0_json(const struct genesis *plan)
@@ -98,7 +89,7 @@ static json_t *plan_json(const struct genesis *plan)
     set_new(json, "name", text_json(plan->name));
     set_new(json, "rules_version", json_integer((json_int_t)plan->rules_version));
     set_new(json, "created_ms", json_integer((json_int_t)plan->created_ms));
-    set_new(json, "parameters", parameters_json(&plan->parameters));
+    set_new(json, "parameters", genesis_start_parameters_json(&plan->parameters));
     set_new(json, "t0", t0_json(plan));
     set_new(json, "validators", validators_json(plan));
     set_new(json, "actors", actors_json(plan));
@@ -107,12 +98,25 @@ static json_t *plan_json(const struct genesis *plan)
     return json;
 }
 
+/* Returns NULL if there is no room for the start entries. */
+static json_t *compatible_json(const struct genesis *plan)
+{
+    struct genesis *stated = genesis_new();
+
+    *stated = *plan;
+    json_t *json = genesis_start_make_compatible(stated) ? plan_json(stated) : NULL;
+    genesis_destroy(&stated);
+    return json;
+}
+
 enum apm_err genesis_create(const struct genesis *plan, json_t **ret_json,
                             struct error_detail *ret_detail)
 {
     MUST(plan->n_t0 <= GENESIS_T0_MAX && plan->n_validators <= VALIDATORS_MAX &&
          plan->n_actors <= GENESIS_ACTORS_MAX && plan->n_schemas <= GENESIS_SCHEMAS_MAX);
-    json_t *json = plan_json(plan);
+    json_t *json = plan->is_compatible_form ? compatible_json(plan) : plan_json(plan);
+    if (json == NULL)
+        return explain(ret_detail, APM_ERR_GENESIS, "genesis: too many actors");
     /* A document that a node would refuse is not written. */
     struct genesis *check = genesis_new();
     enum apm_err err = genesis_parse(json, check, ret_detail);

@@ -2,6 +2,7 @@
 #include "common/platform/keys/genesis_parse.h"
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/keys/genesis_start.h"
 #include "common/platform/keys/kernel_schema.h"
 #include "common/pure/base/must.h"
 
@@ -27,25 +28,6 @@ static bool is_label(const char *text)
 static bool label(const json_t *object, const char *name, char ret_text[ID_BYTES_MAX + 1])
 {
     return json_field_text(object, name, ret_text, ID_BYTES_MAX + 1) && is_label(ret_text);
-}
-
-static bool is_below(uint64_t value, uint64_t min)
-{
-    return value < min;
-}
-
-/* Returns the name of the parameter that is wrong; NULL if all are right. */
-static const char *parse_parameters(const json_t *json, struct genesis_parameters *ret_parameters)
-{
-    size_t n = 0;
-#define PARSE_PARAMETER(name, max, fallback, min)                                                  \
-    if (!json_field_u64(json, #name, max, &ret_parameters->name) ||                                \
-        is_below(ret_parameters->name, min))                                                       \
-        return "parameters." #name;                                                                \
-    n++;
-    GENESIS_PARAMETERS(PARSE_PARAMETER)
-#undef PARSE_PARAMETER
-    return json_object_size(json) == n ? NULL : "parameters";
 }
 
 bool genesis_parse_t0(const json_t *json, struct genesis *ret_genesis)
@@ -160,24 +142,27 @@ static enum apm_err parse_schemas(const json_t *json, struct genesis *ret_genesi
     return APM_OK;
 }
 
+/* Rules that this program does not know may bring further members. */
+static bool has_known_members(const json_t *json)
+{
+    const size_t n = json_object_size(json) - (json_object_get(json, "signatures") != NULL ? 1 : 0);
+
+    return n == GENESIS_FIELDS ||
+           (n > GENESIS_FIELDS && json_u64(json, "rules_version") > rules_known);
+}
+
 /* The members that are plain values, and that there are no others. */
 static const char *parse_head(const json_t *json, struct genesis *ret_genesis)
 {
-    size_t n_fields = json_object_size(json);
-    n_fields -= json_object_get(json, "signatures") != NULL ? 1 : 0;
-    if (!json_is_object(json) || n_fields != GENESIS_FIELDS)
+    if (!has_known_members(json))
         return "the list of members";
-    if (!json_field_u64(json, "rules_version", GENESIS_RULES_VERSION,
-                        &ret_genesis->rules_version) ||
-        ret_genesis->rules_version == 0)
-        return "rules_version (is this program older than the genesis?)";
     if (!label(json, "name", ret_genesis->name))
         return "name";
     if (!json_field_u64(json, "created_ms", CREATED_MAX_MS, &ret_genesis->created_ms))
         return "created_ms";
     if (!genesis_parse_t0(json, ret_genesis))
         return "t0";
-    return parse_parameters(json_object_get(json, "parameters"), &ret_genesis->parameters);
+    return NULL;
 }
 
 static void derive(struct genesis *genesis)
@@ -208,21 +193,20 @@ enum apm_err genesis_check_version(const json_t *json, struct error_detail *ret_
                    "is; open it with apm2 built from commit 7d53c53");
 }
 
-enum apm_err genesis_parse(const json_t *json, struct genesis *ret_genesis,
-                           struct error_detail *ret_detail)
+enum apm_err genesis_parse_as_client(const json_t *json, struct genesis *ret_genesis,
+                                     struct error_detail *ret_detail)
 {
     if (genesis_check_version(json, ret_detail) != APM_OK)
         return APM_ERR_GENESIS;
     const char *wrong = parse_head(json, ret_genesis);
     if (wrong != NULL)
         return refuse(ret_detail, wrong);
-    enum limit limit = genesis_excess_limit(&ret_genesis->parameters, ret_genesis->rules_version);
-    if (limit != LIMITS)
-        return refuse(ret_detail, limit_info(limit)->name);
     enum apm_err err =
         parse_validators(json_object_get(json, "validators"), ret_genesis, ret_detail);
     if (err == APM_OK)
         err = parse_actors(json_object_get(json, "actors"), ret_genesis, ret_detail);
+    if (err == APM_OK)
+        err = genesis_start_parse(json, ret_genesis, ret_detail);
     if (err == APM_OK)
         err = parse_schemas(json_object_get(json, "schemas"), ret_genesis, ret_detail);
     if (err == APM_OK)
@@ -232,4 +216,16 @@ enum apm_err genesis_parse(const json_t *json, struct genesis *ret_genesis,
     if (err == APM_OK)
         derive(ret_genesis);
     return err;
+}
+
+enum apm_err genesis_parse(const json_t *json, struct genesis *ret_genesis,
+                           struct error_detail *ret_detail)
+{
+    enum apm_err err = genesis_parse_as_client(json, ret_genesis, ret_detail);
+    if (err != APM_OK || ret_genesis->too_new[0] == 0)
+        return err;
+    return explain(ret_detail, APM_ERR_GENESIS,
+                   "genesis: this program is older than the genesis, which starts with %s; use the "
+                   "version that the other nodes run",
+                   ret_genesis->too_new);
 }

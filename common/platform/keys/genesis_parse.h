@@ -10,6 +10,10 @@
 WARN_UNUSED enum apm_err genesis_parse(const json_t *json, struct genesis *ret_genesis,
                                        struct error_detail *ret_detail);
 
+/* The same, but rules and parameters that are newer than this program only set `too_new`. */
+WARN_UNUSED enum apm_err genesis_parse_as_client(const json_t *json, struct genesis *ret_genesis,
+                                                 struct error_detail *ret_detail);
+
 /* GENESIS, and which version opens it, for a document of the development version. */
 WARN_UNUSED enum apm_err genesis_check_version(const json_t *json, struct error_detail *ret_detail);
 

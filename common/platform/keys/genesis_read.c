@@ -17,11 +17,12 @@ static enum apm_err check_signatures(const json_t *json, const struct genesis *g
         missing, genesis->t0_threshold);
 }
 
-enum apm_err genesis_from_json(const json_t *json, struct genesis **ret_genesis,
-                               struct error_detail *ret_detail)
+static enum apm_err from_json(const json_t *json, bool is_client, struct genesis **ret_genesis,
+                              struct error_detail *ret_detail)
 {
     struct genesis *genesis = genesis_new();
-    enum apm_err err = genesis_parse(json, genesis, ret_detail);
+    enum apm_err err = is_client ? genesis_parse_as_client(json, genesis, ret_detail)
+                                 : genesis_parse(json, genesis, ret_detail);
     if (err == APM_OK)
         err = check_signatures(json, genesis, ret_detail);
     if (err != APM_OK) {
@@ -32,23 +33,41 @@ enum apm_err genesis_from_json(const json_t *json, struct genesis **ret_genesis,
     return APM_OK;
 }
 
+enum apm_err genesis_from_json(const json_t *json, struct genesis **ret_genesis,
+                               struct error_detail *ret_detail)
+{
+    return from_json(json, false, ret_genesis, ret_detail);
+}
+
 static enum apm_err read_json(const char *path, json_t **ret_json, struct error_detail *ret_detail)
 {
     enum apm_err err = json_read_file(path, GENESIS_BYTES_MAX, ret_json, ret_detail);
     return err == APM_ERR_BAD_INPUT ? APM_ERR_GENESIS : err;
 }
 
-enum apm_err genesis_read(const char *path, struct genesis **ret_genesis,
-                          struct error_detail *ret_detail)
+static enum apm_err read_signed(const char *path, bool is_client, struct genesis **ret_genesis,
+                                struct error_detail *ret_detail)
 {
     json_t *json = NULL;
     enum apm_err err = read_json(path, &json, ret_detail);
     if (err != APM_OK)
         return err;
     struct error_detail detail = {""};
-    err = genesis_from_json(json, ret_genesis, &detail);
+    err = from_json(json, is_client, ret_genesis, &detail);
     json_decref(json);
     return err == APM_OK ? APM_OK : explain(ret_detail, err, "%s: %s", path, detail.text);
+}
+
+enum apm_err genesis_read(const char *path, struct genesis **ret_genesis,
+                          struct error_detail *ret_detail)
+{
+    return read_signed(path, false, ret_genesis, ret_detail);
+}
+
+enum apm_err genesis_read_as_client(const char *path, struct genesis **ret_genesis,
+                                    struct error_detail *ret_detail)
+{
+    return read_signed(path, true, ret_genesis, ret_detail);
 }
 
 enum apm_err genesis_refuse_development(const char *path, struct error_detail *ret_detail)

@@ -66,6 +66,8 @@ enum apm_err kernel_schema_check(const struct genesis *genesis, struct error_det
         const struct kernel_schema *ours = kernel_schema_of(bound->type);
         struct hash digest;
 
+        if (ours == NULL && genesis->rules_version > rules_known)
+            continue; /* only a client gets this far, and it never uses the type */
         if (ours == NULL)
             return explain(ret_detail, APM_ERR_GENESIS,
                            "genesis has a schema for %s, an event type that this version does not "

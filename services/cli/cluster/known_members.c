@@ -25,7 +25,7 @@ enum apm_err known_members_read(const struct cluster *cluster, struct known_memb
     struct genesis *genesis = NULL;
     char path[CLUSTER_PATH_MAX];
 
-    enum apm_err err = genesis_read(cluster->genesis, &genesis, &detail);
+    enum apm_err err = genesis_read_as_client(cluster->genesis, &genesis, &detail);
     if (err != APM_OK) {
         (void)command_fail(ret_error, err, "%s", detail.text);
         return err;

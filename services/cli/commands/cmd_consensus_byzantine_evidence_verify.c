@@ -20,7 +20,8 @@ static enum apm_err read_genesis(const struct invocation *invocation, struct gen
         command_hint(error, "or name the genesis file of the cluster: --genesis FILE");
         return err;
     }
-    err = genesis_read(path != NULL ? path : conf_str(conf, SETTING_genesis), ret_genesis, &detail);
+    err = genesis_read_as_client(path != NULL ? path : conf_str(conf, SETTING_genesis), ret_genesis,
+                                 &detail);
     if (err != APM_OK)
         (void)command_fail(error, err, "%s", detail.text);
     conf_destroy(&conf);

@@ -152,7 +152,7 @@ static enum apm_err choose_reports(struct listing *listing, struct wire_observe_
     list->key = log_text("");
     if (cluster_open(listing->invocation, &cluster, error) != APM_OK)
         return error->err;
-    const enum apm_err err = genesis_read(cluster.genesis, &listing->genesis, &detail);
+    const enum apm_err err = genesis_read_as_client(cluster.genesis, &listing->genesis, &detail);
     return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
 }
 

@@ -11,7 +11,8 @@ static enum apm_err read_genesis(const struct invocation *invocation, struct gen
                                  struct command_error *error)
 {
     struct error_detail detail = {""};
-    enum apm_err err = genesis_read(invocation->option[OPTION_genesis], ret_genesis, &detail);
+    enum apm_err err =
+        genesis_read_as_client(invocation->option[OPTION_genesis], ret_genesis, &detail);
 
     return err == APM_OK ? APM_OK : command_fail(error, err, "%s", detail.text);
 }

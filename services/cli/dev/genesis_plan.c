@@ -63,6 +63,7 @@ static enum apm_err set_parameter(struct genesis_choices *parameters, const char
                             "--parameter: \"%s\" needs a number from %llu to %llu", text,
                             (unsigned long long)bounds.min, (unsigned long long)bounds.max);
     *value = number;
+    parameters->names_rules |= value == &parameters->rules_version;
     return APM_OK;
 }
 
@@ -71,7 +72,8 @@ enum apm_err genesis_parameters_read(const struct invocation *invocation,
                                      struct command_error *ret_error)
 {
 #define DEFAULT(name, highest, fallback, lowest) .name = (fallback),
-    struct genesis_choices parameters = {{GENESIS_PARAMETERS(DEFAULT)}, GENESIS_RULES_VERSION};
+    struct genesis_choices parameters = {
+        {GENESIS_PARAMETERS(DEFAULT)}, GENESIS_RULES_VERSION, false};
 #undef DEFAULT
     enum apm_err err = APM_OK;
 
@@ -127,6 +129,7 @@ static enum apm_err fill(struct genesis *plan, const struct genesis_files *files
         plan->parameters = files->parameters->parameters;
         plan->rules_version = files->parameters->rules_version;
     }
+    plan->is_compatible_form = files->parameters == NULL || !files->parameters->names_rules;
     plan->t0_threshold = files->threshold;
     for (uint32_t i = 0; i < files->n_cards; i++) {
         enum apm_err err = card_read(files->cards[i], &plan->cards[i], detail);

@@ -11,6 +11,7 @@
 struct genesis_choices {
     struct genesis_parameters parameters;
     uint64_t rules_version;
+    bool names_rules; /* rules_version was given, so the document gets the plain form */
 };
 
 struct genesis_files {

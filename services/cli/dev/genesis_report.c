@@ -13,6 +13,18 @@ struct report {
     uint32_t missing;
 };
 
+/* The values that the cluster starts with, whichever form the file has. */
+static json_t *parameters_json(const struct genesis *genesis)
+{
+    json_t *json = json_pack("{s:I}", "rules_version", (json_int_t)genesis->rules_version);
+
+#define ADD(name, max, fallback, min)                                                              \
+    (void)json_object_set_new(json, #name, json_integer((json_int_t)genesis->parameters.name));
+    GENESIS_PARAMETERS(ADD)
+#undef ADD
+    return json;
+}
+
 static void print_json(const struct report *report)
 {
     const struct genesis *genesis = report->genesis;
@@ -28,6 +40,7 @@ static void print_json(const struct report *report)
                   genesis->name, "chain_id", hash_to_text(&genesis->chain).text, "validators",
                   (json_int_t)genesis->n_validators, "threshold", (json_int_t)genesis->t0_threshold,
                   "signatures_missing", (json_int_t)report->missing, "t0", t0);
+    (void)json_object_set_new(json, "parameters", parameters_json(genesis));
     output_json(json);
     json_decref(json);
 }
@@ -60,6 +73,7 @@ static void print_text(const struct report *report)
     print_field("genesis", "%s", report->path);
     print_field("name", "%s", genesis->name);
     print_field("chain id", "%s", hash_to_text(&genesis->chain).text);
+    print_field("rules", "%llu", (unsigned long long)genesis->rules_version);
     print_people(report);
     if (report->missing == 0) {
         print_field("signatures", "complete: %u were needed", genesis->t0_threshold);

@@ -134,7 +134,7 @@ static enum apm_err add_built_in(struct schema_source *source, const char *genes
     struct genesis *genesis = NULL;
     json_t *body = NULL;
 
-    enum apm_err err = genesis_read(genesis_path, &genesis, &detail);
+    enum apm_err err = genesis_read_as_client(genesis_path, &genesis, &detail);
     if (err == APM_OK)
         err = kernel_schema_check(genesis, &detail);
     if (err != APM_OK)

@@ -76,6 +76,8 @@ static void on_query(struct node *node, const struct client_ref *client,
     struct buf body;
 
     asker.request = query->request;
+    if (announce_hold(&node->epochs, &asker, query))
+        return;
     buf_init(&body, JSON_BYTES_MAX);
     enum apm_err err = answer_open(node, client, query, &body);
     clients_answer(&node->clients, &asker, err, buf_span(&body));
@@ -101,6 +103,14 @@ static void refuse_full(struct node *node, struct client_ref client, uint64_t re
     client.request = request;
     reads_refuse(&node->reads, &(struct asker){.client = client}, APM_ERR_BUSY,
                  REFUSAL_CONNECTIONS_TEXT, NULL);
+}
+
+static void refuse_unannounced(struct node *node, struct client_ref client, uint64_t request)
+{
+    client.request = request;
+    reads_refuse(&node->reads, &(struct asker){.client = client}, APM_ERR_NOT_CURRENT,
+                 "the validators have yet to prove their rules to clients of version 0.3.0",
+                 "try again when a quorum works, or upgrade the client");
 }
 
 static bool asks_for_unknown_key(const struct node *node, const struct wire_query *query)
@@ -152,6 +162,8 @@ static void on_read(struct node *node, const struct client_ref *client, const st
 
     if (!reads_admit_connection(&node->reads, client, origin, read))
         refuse_full(node, *client, read->request);
+    else if (id == QUERY_observations && announce_defers(&node->epochs, read->args))
+        refuse_unannounced(node, *client, read->request);
     else if (id == QUERY_observations)
         relay_query(&node->relay, client, origin, read);
     else if (!query_needs_actor(id))

@@ -6,6 +6,17 @@
 /* A block's time may be so much later than the moment at which its payload was chosen. */
 #define BUILD_AHEAD_MS 5000u
 
+/* EPOCH 9: a validator asks for the place that it already has. */
+static bool announces_rules(const struct payloads *payloads, const struct bundle_view *bundle,
+                            enum outcome outcome)
+{
+    const struct genesis *genesis = payloads->roster->genesis;
+
+    return outcome == OUTCOME_CANDIDATE_NOT_FOUND && genesis->is_compatible_form &&
+           payloads->driver->view.term.epoch == 1 &&
+           genesis_index_of(genesis, &bundle->body.actor) < genesis->n_validators;
+}
+
 static enum outcome judge(const struct payloads *payloads, const struct hash *bundle,
                           uint64_t time_ms, struct members *ret_next)
 {
@@ -14,8 +25,13 @@ static enum outcome judge(const struct payloads *payloads, const struct hash *bu
     if (body == NULL)
         return OUTCOME_NOT_ALONE;
     struct bundle_view view = bundle_reopen(body_span(body), bundle);
-    return authority_judge_change(replica_authority(payloads->replica), &view,
-                                  payloads->driver->view.committed.height + 1, time_ms, ret_next);
+    const struct authority *authority = replica_authority(payloads->replica);
+    const enum outcome outcome = authority_judge_change(
+        authority, &view, payloads->driver->view.committed.height + 1, time_ms, ret_next);
+    if (!announces_rules(payloads, &view, outcome))
+        return outcome;
+    authority_members(authority, ret_next);
+    return OUTCOME_APPLIED;
 }
 
 enum outcome change_judge(const struct payloads *payloads, const struct hash *bundle,

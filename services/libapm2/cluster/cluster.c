@@ -57,7 +57,7 @@ bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_clust
         return apm2_fail(ret_detail, APM_ERR_FAILED, "cannot initialise libsodium");
     enum apm_err err = io_check(&detail);
     if (err == APM_OK)
-        err = genesis_read(genesis_path, &genesis, &detail);
+        err = genesis_read_as_client(genesis_path, &genesis, &detail);
     if (err != APM_OK)
         return fail_to_read(ret_detail, err, detail.text);
 

@@ -163,12 +163,15 @@ static bool send_query(struct apm2_client *client, const struct wire_query *quer
 void client_follow(struct apm2_client *client)
 {
     uint64_t now_ms = io_now_ms();
-    char args[40];
+    char args[64];
 
     if (now_ms < client->follow_ms || client->cluster->is_lone_host)
         return;
-    int size = snprintf(args, sizeof(args), "{\"after\":%llu}",
-                        (unsigned long long)client->cluster->newest->members.set.epoch);
+    /* Without "knows_rules", the validators would begin an epoch to prove them (EPOCH 9). */
+    int size =
+        snprintf(args, sizeof(args), "{\"after\":%llu%s}",
+                 (unsigned long long)client->cluster->newest->members.set.epoch,
+                 client->cluster->genesis->is_compatible_form ? ",\"knows_rules\":true" : "");
     struct wire_query query = {
         .request = FOLLOW_REQUEST,
         .verb = span_of("epochs", strlen("epochs")),

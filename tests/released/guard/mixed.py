@@ -1,5 +1,5 @@
 """Runs each release beside today's build: old and new nodes in one cluster, and the old command
-and library against new nodes.
+and library against new nodes, on an upgraded cluster and on a new one with default settings.
 
 The releases are built from the git history into build/released/. RELEASED_BUILDS names checkouts
 that are built already, as in RELEASED_BUILDS=0.1.0=/path/a:0.1.1=/path/b.
@@ -12,12 +12,14 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from clusters import Cluster, RestoredCluster, psql
-from fixtures import releases
+from clusters import Cluster, DevCluster, RestoredCluster, psql
+from fixtures import releases, version_key
 from harness import ROOT, TODAY, Build, Report, Workspace, execute, expect, wait_until
 from long_life import check_long_life
+from new_cluster import expect_defaults, expect_epoch, expect_node_refuses, remote, verify_proofs
 from programs import run_c, run_python
 from recovered import check_recovery
+from scenario_0_2 import ORDER
 from stored import JOURNAL_LEASE, complete_proposal
 
 # Everything in the fixture that can expire has expired by then.
@@ -179,9 +181,9 @@ def use_old_programs(report, label, old, cluster):
     with report.check(f"{label}: the old command"):
         use_old_command(old)
     with report.check(f"{label}: the old library, from C"):
-        run_c(cluster, programs, programs, old.build)
+        run_c(remote(cluster, old.build), programs, programs, old.build)
     with report.check(f"{label}: the old library, from Python"):
-        run_python(cluster, programs, old.build)
+        run_python(remote(cluster, old.build), programs, old.build)
 
 
 def check_release(report, fixture):
@@ -244,9 +246,55 @@ def check_release(report, fixture):
         with report.step(f"{name}: the cluster moves to rules 4"):
             move_to_rules(cluster, 4)
         use_old_programs(report, f"{name} under rules 4", old, cluster)
+        if fixture.is_of_0_2:
+            with report.check(f"{name} under rules 4: the old verifiers"):
+                verify_proofs(cluster, release, fixture)
         with report.check(f"{name}: the ledger verifies on every node"):
             height = cluster.wait_for_agreement(cluster.nodes)
             for node in cluster.nodes:
+                cluster.verify_chain(node, height)
+
+
+def check_new_cluster(report, fixture):
+    label, nodes = f"{fixture.name} on a new cluster", ["n1", "n2", "n3", "n4"]
+    ignores_start_entries = version_key(fixture.name) <= [0, 3, 0]
+    with report.step(f"{fixture.name}: is built"):
+        release = build_release(fixture)
+    with Workspace() as work:
+        with report.step(f"{label}: it starts"):
+            cluster = DevCluster(work, TODAY)
+            del cluster.env["APM2_PASSPHRASE_FILE"]
+            cluster.run("dev", "up", "--dir", cluster.dir, "--net", cluster.net)
+            cluster.run("key", "new", "--output", cluster.dir / "team.pem")
+            (cluster.dir / "passphrase").write_text("for new keys")
+            fixture.unpack(work.dir, ["programs"])
+        with report.check(f"{label}: the newest rules and defaults are in force"):
+            expect_defaults(cluster, 4)
+        if fixture.is_of_0_3:
+            with report.check(f"{label}: the old command reports before the first block"):
+                remote(cluster, release).run("observe", "put", "1", "--kind", "note", "--id", "a")
+        with report.step(f"{label}: it gets the type that the old programs use"):
+            definition = work.dir / "order.json"
+            definition.write_text(json.dumps(ORDER))
+            cluster.run("schema", "register", definition, "--prefix", "orders/")
+        if ignores_start_entries:
+            with report.check(f"{label}: the old node refuses it"):
+                expect_node_refuses(cluster, release)
+                cluster.wait_for_agreement(nodes)
+        if fixture.is_of_0_2:
+            with report.check(f"{label}: the old verifiers"):
+                verify_proofs(cluster, release, fixture)
+        use_old_programs(report, label, Cluster(work, release), cluster)
+        if fixture.is_of_0_2:
+            with report.check(f"{label}: the old command checks the schemas of genesis"):
+                listed = remote(cluster, release).ask("schema", "list")["schemas"]
+                expect("LeaseAwaited" in [row["type"] for row in listed], f"it lists {listed}")
+        with report.check(f"{label}: the nodes replay and verify the ledger"):
+            cluster.run("dev", "down", "--dir", cluster.dir)
+            cluster.run("dev", "up", "--dir", cluster.dir)
+            height = cluster.wait_for_agreement(nodes)
+            expect_epoch(cluster, 2 if ignores_start_entries else 1)
+            for node in nodes:
                 cluster.verify_chain(node, height)
 
 
@@ -274,6 +322,7 @@ def main():
     report = Report()
     for name in names:
         report.part(check_release, known[name])
+        report.part(check_new_cluster, known[name])
         report.part(check_old_client_after_recovery, known[name])
         if not known[name].is_of_0_2:  # later fixtures are pruned already
             report.part(check_upgrade_and_pruning, known[name])

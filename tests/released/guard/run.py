@@ -7,6 +7,7 @@ from clusters import DevCluster
 from development import check_development
 from fixtures import releases
 from harness import TODAY, Report, Workspace, execute, wait_until
+from new_cluster import expect_oldest_form
 from openapi import api_facts
 from programs import run_c, run_python
 from scenario import Scenario
@@ -83,6 +84,8 @@ def check_programs(report, build, fixtures):
                 scenario.read()  # some fields appear only after the exporter's next poll
             interface.expect_kept(facts, scenario.facts)
 
+        with report.check("the default genesis has the form that every release reads"):
+            expect_oldest_form(cluster, fixtures[0])
         with report.check("exit codes, JSON fields, routes and metrics"):
             wait_until(lambda: are_kept(promised(fixtures, *interface.LIVE_KINDS)), 30)
         for fixture in fixtures:

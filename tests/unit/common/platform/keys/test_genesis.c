@@ -385,6 +385,127 @@ START_TEST(an_order_other_than_the_ids_is_refused)
 }
 END_TEST
 
+static json_int_t stated(const json_t *json, const char *name)
+{
+    return json_integer_value(json_object_get(json_object_get(json, "parameters"), name));
+}
+
+/* With the default, the lowest and the highest parameters. The bounds are those of 0.1.0. */
+START_TEST(the_compatible_form_starts_as_planned)
+{
+#define LOWEST(name, max, fallback, min) .name = (min),
+#define HIGHEST(name, max, fallback, min) .name = (max),
+    const struct genesis_parameters choices[] = {
+        plan->parameters, {GENESIS_PARAMETERS(LOWEST)}, {GENESIS_PARAMETERS(HIGHEST)}};
+    struct genesis *read = NULL;
+
+    plan->parameters = choices[_i];
+    plan->is_compatible_form = true;
+    plan->schemas[plan->n_schemas++] = (struct genesis_schema){.type = "ObservationsAnchored"};
+    json_t *json = created();
+    ck_assert_uint_eq(json_object_size(json), 9);
+    ck_assert_int_eq(json_integer_value(json_object_get(json, "rules_version")), 1);
+    ck_assert_uint_eq(json_object_size(json_object_get(json, "parameters")), 13);
+    ck_assert_uint_eq(json_array_size(json_object_get(json, "schemas")), 1);
+    ck_assert_int_le(stated(json, "block_cost_max"), 60000);
+    ck_assert_int_le(stated(json, "leases_max"), 65536);
+    ck_assert_int_le(stated(json, "actors_max"), 4096);
+    ck_assert_int_lt(stated(json, "capabilities_max"),
+                     (json_int_t)json_array_size(json_object_get(json, "actors")));
+
+    sign(json, 3);
+    ck_assert_msg(genesis_from_json(json, &read, &detail) == APM_OK, "%s", detail.text);
+    ck_assert(read->is_compatible_form);
+    ck_assert_uint_eq(read->set.rules, rules_known);
+    ck_assert_mem_eq(&read->parameters, &choices[_i], sizeof(read->parameters));
+    ck_assert_uint_eq(read->n_actors, 1);
+    genesis_destroy(&read);
+    json_decref(json);
+}
+END_TEST
+
+/* Signs the document and releases it. A node has to refuse it with these words. */
+static bool is_read_by_clients_only(json_t *json, const char *says)
+{
+    char path[] = "/tmp/apm2-genesis-XXXXXX";
+    struct genesis *read = NULL;
+    const int fd = mkstemp(path);
+
+    ck_assert_int_ge(fd, 0);
+    close(fd);
+    sign(json, 3);
+    ck_assert_int_eq(json_replace_file(path, json, 0644, &detail), APM_OK);
+    ck_assert_int_eq(genesis_read(path, &read, &detail), APM_ERR_GENESIS);
+    ck_assert_msg(strstr(detail.text, says) != NULL, "says %s", detail.text);
+    const bool is_read = genesis_read_as_client(path, &read, &detail) == APM_OK;
+    ck_assert(!is_read || read->parameters.bundle_events_max <= BUNDLE_EVENTS_MAX);
+    unlink(path);
+    genesis_destroy(&read);
+    json_decref(json);
+    return is_read;
+}
+
+/* Actor 1 names the rules, and actor 16 is padding. */
+static const struct entry_edit {
+    size_t actor;
+    const char *id; /* NULL: removed */
+    const char *says;
+    bool suits_clients;
+} entry_edits[] = {
+    {1, "start:rules_version=999", "starts with rules_version=999", true},
+    {16, "start:new_room=7", "starts with new_room=7", true},
+    {16, "start:bundle_events_max=999999", "starts with bundle_events_max=999999", true},
+    {1, "start:rules_version=0", "rules_version", false},
+    {1, "start:padding=99", "rules_version", false},
+    {16, "start:rules_version=3", "repeated", false},
+    {16, "start:leases_max=100", "leases_max does not match", false},
+    {16, "start:leases_max", "NAME=N", false},
+    {16, "start:leases_max=many", "NAME=N", false},
+    {16, "start:=1", "NAME=N", false},
+    {16, NULL, "number of actors", false}, /* a released node would start */
+    {0, NULL, "not a start entry", false},
+};
+
+START_TEST(nodes_refuse_start_entries_that_they_cannot_follow)
+{
+    const struct entry_edit *row = &entry_edits[_i];
+
+    plan->is_compatible_form = true;
+    json_t *json = created(), *actors = json_object_get(json, "actors");
+    if (row->id == NULL)
+        json_array_remove(actors, row->actor);
+    else
+        json_object_set_new(json_array_get(actors, row->actor), "capability", json_string(row->id));
+    ck_assert(is_read_by_clients_only(json, row->says) == row->suits_clients);
+}
+END_TEST
+
+START_TEST(an_edit_is_not_overridden_by_a_start_entry)
+{
+    plan->is_compatible_form = true;
+    json_t *json = created();
+    json_object_set_new(json, "rules_version", json_integer(3));
+    ck_assert(!is_read_by_clients_only(json, "rules_version does not match"));
+
+    json = created();
+    json_object_set_new(json_object_get(json, "parameters"), "capabilities_max", json_integer(99));
+    ck_assert(!is_read_by_clients_only(json, "capabilities_max does not match"));
+}
+END_TEST
+
+START_TEST(clients_read_the_plain_form_of_newer_rules)
+{
+    json_t *json = created(), *parameters = json_object_get(json, "parameters");
+
+    json_object_set_new(parameters, "new_room", json_integer(7));
+    ck_assert(!is_read_by_clients_only(json_deep_copy(json), "parameters"));
+    json_object_set_new(parameters, "bundle_events_max", json_integer(999999));
+    json_object_set_new(json, "new_member", json_true());
+    json_object_set_new(json, "rules_version", json_integer(999));
+    ck_assert(is_read_by_clients_only(json, "starts with rules_version=999"));
+}
+END_TEST
+
 UNIT_MAIN("genesis", fixture, cleanup, {
     tcase_add_test(tc, signatures_are_collected_one_after_the_other);
     tcase_add_test(tc, what_was_planned_is_read);
@@ -393,4 +514,9 @@ UNIT_MAIN("genesis", fixture, cleanup, {
     tcase_add_loop_test(tc, spoiled_plans_are_refused, 0, (int)N_ELEMENTS(rows));
     tcase_add_loop_test(tc, edited_documents_are_refused, 0, (int)N_ELEMENTS(edits));
     tcase_add_test(tc, an_order_other_than_the_ids_is_refused);
+    tcase_add_loop_test(tc, the_compatible_form_starts_as_planned, 0, 3);
+    tcase_add_loop_test(tc, nodes_refuse_start_entries_that_they_cannot_follow, 0,
+                        (int)N_ELEMENTS(entry_edits));
+    tcase_add_test(tc, an_edit_is_not_overridden_by_a_start_entry);
+    tcase_add_test(tc, clients_read_the_plain_form_of_newer_rules);
 })
