@@ -316,7 +316,7 @@ begin_stages() {
 
     mkdir -p "$logs"
     results=$(mktemp -d)
-    for name in "${stages[@]}"; do
+    for name in "${all_stages[@]}"; do
         times_of[$name]=$results/$name.times
     done
     export APM2_TEST_SCRATCH=$results APM2_TEST_QUIET=$results/quiet

@@ -47,3 +47,11 @@ class Stages(CampaignTest):
         self.define(a="run_slices <slices")
         for _ in range(2):
             self.assertRegex(self.probe(1, "a"), r"\n1 passed, 5 failed\n$")
+
+    def test_a_single_stage_of_scripts_test_comes_after_the_build(self):
+        self.script("scripts/packages", "")
+        self.script("scripts/build", "touch build/built")
+        self.script("scripts/check", "[[ -e build/built ]] && echo 5 passed, 0 failed")
+        self.assertRegex(self.call(0, "scripts/test", "check"), r"\n6 passed, 0 failed\n$")
+        self.script("scripts/build", "false")
+        self.assertRegex(self.call(1, "scripts/test", "check"), "check +not run")
