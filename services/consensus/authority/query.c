@@ -101,7 +101,7 @@ struct capability_view view_capability(const struct authority *authority, uint32
         .leases_max = capability->leases_max,
         .n_leases = capability->n_leases,
         .actors_max = capability->actors_max,
-        .n_actors = capability->n_below,
+        .n_actors = capability->has_ended ? 0 : capability->n_below,
     };
 }
 

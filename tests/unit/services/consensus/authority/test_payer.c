@@ -185,6 +185,17 @@ START_TEST(released_leases_are_shown_as_ended_at_once)
 }
 END_TEST
 
+START_TEST(no_actors_count_for_an_ended_capability)
+{
+    struct world *world = world_with_gift(0);
+
+    ck_assert_uint_eq(view(world, "department").n_actors, 2);
+    ck_assert_int_eq(do_revoke(world, OPERATOR, "department"), OUTCOME_APPLIED);
+    ck_assert_uint_eq(view(world, "department").n_actors, 0);
+    ck_assert_uint_eq(view(world, "team").n_actors, 0);
+}
+END_TEST
+
 UNIT_MAIN("payer", NULL, worlds_end, {
     tcase_add_test(tc, a_capability_from_further_above_goes_before_an_older_gift);
     tcase_add_test(tc, a_later_gift_from_elsewhere_does_not_pay);
@@ -195,4 +206,5 @@ UNIT_MAIN("payer", NULL, worlds_end, {
     tcase_add_test(tc, who_stands_above_both_ends_the_lease);
     tcase_add_test(tc, a_later_grant_does_not_bring_a_lease_back);
     tcase_add_test(tc, released_leases_are_shown_as_ended_at_once);
+    tcase_add_test(tc, no_actors_count_for_an_ended_capability);
 })
