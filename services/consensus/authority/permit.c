@@ -66,8 +66,9 @@ static struct judgement judge(struct act act, struct span bytes)
         return (struct judgement){judge_step(&act, &event.record), true, true};
     if (form != OUTCOME_APPLIED)
         return (struct judgement){OUTCOME_APPLIED, false, false};
-    if (event_has_edits(event.type))
-        return (struct judgement){right_if(object_write_is_allowed(&act)), true, true};
+    if (event_has_edits(event.type)) /* one that names no object needs the right too */
+        return (struct judgement){
+            right_if(admit_may_act(&act, &event) && object_write_is_allowed(&act)), true, true};
     if (event.type == EVENT_ObservationsAnchored) /* validators do not submit it as clients */
         return (struct judgement){OUTCOME_NO_RIGHT, false, true};
     if (event.type == EVENT_SchemaApproved)

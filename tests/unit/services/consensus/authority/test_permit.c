@@ -112,8 +112,23 @@ START_TEST(a_range_needs_the_right_for_all_its_names)
 }
 END_TEST
 
+START_TEST(a_transaction_without_names_needs_the_right_too)
+{
+    struct world *world = world_new();
+    struct permit permit;
+
+    EXPECT(do_grant(world, 0, "reader", TENANT, "job/run"), APPLIED);
+    const struct bundle_view *bundle = world_bundle(world, TENANT);
+    add_edits(world, &(struct object_edits){.n = 0}, 0);
+    add_event(world, 'L');
+    authority_permit(world->authority, bundle, world->time_ms, &permit);
+    ck_assert_int_eq(permit.verdict, PERMIT_NONE);
+}
+END_TEST
+
 UNIT_MAIN("permit", NULL, worlds_end, {
     tcase_add_loop_test(tc, only_a_right_lets_content_in, 0, N_ELEMENTS(bundles));
     tcase_add_test(tc, a_right_ends_by_the_clock_and_then_nothing_is_told);
     tcase_add_loop_test(tc, a_range_needs_the_right_for_all_its_names, 0, N_ELEMENTS(ranges));
+    tcase_add_test(tc, a_transaction_without_names_needs_the_right_too);
 })
