@@ -132,6 +132,12 @@ static bool have_same_policy(const struct definition *a, const struct definition
                    span_of(other.keys, other.n_keys * sizeof(struct key)));
 }
 
+static void forget_next_version(struct type *type)
+{
+    type->proposal = (struct type_proposal){.seq = 0};
+    memset(type->consents, 0, sizeof(type->consents));
+}
+
 struct type_version *type_add(struct authority *authority, const struct type_plan *plan)
 {
     struct type_shelf *shelf = &authority->types->shelves[plan->space];
@@ -162,8 +168,7 @@ struct type_version *type_add(struct authority *authority, const struct type_pla
         .origin = plan->origin,
     };
     type->newest = version;
-    type->proposal = (struct type_proposal){.seq = 0};
-    memset(type->consents, 0, sizeof(type->consents));
+    forget_next_version(type);
     shelf->versions[shelf->n_versions++] = version;
     shelf->n_bytes += weight;
     return version;
@@ -179,4 +184,5 @@ void type_release(struct authority *authority, struct type *type)
         shelf->types[i - 1] = shelf->types[i];
     shelf->n_types--;
     type->newest->is_last = true;
+    forget_next_version(type); /* as a node does that starts from a saved state */
 }

@@ -279,6 +279,22 @@ START_TEST(a_name_comes_from_above)
 }
 END_TEST
 
+START_TEST(consents_and_proposals_end_with_a_retired_type)
+{
+    struct world *world = world_of_team(RULES_TEAMS);
+    struct standing_view standing;
+
+    EXPECT(consent(world, 2, policy(2, RETIRED)), APPLIED);
+    EXPECT(consent(world, 3, policy(2, RETIRED)), APPLIED);
+    EXPECT(DEFINE(world, "r/", policy(2, RETIRED), .proposal = 0), APPLIED);
+    EXPECT(DEFINE(world, "r/", policy(1, ""), .proposal = 1), APPLIED);
+    EXPECT(consent(world, 2, policy(1, "")), APPLIED);
+    pass_time(world, 1000); /* its last request lapses */
+    ck_assert(authority_standing(world->authority, text("kernel"), 1, &standing));
+    ck_assert(hash_is_zero(&standing.proposed) && hash_is_zero(&standing.approvers[0].consent));
+}
+END_TEST
+
 UNIT_MAIN("team", NULL, worlds_end, {
     tcase_add_test(tc, a_revoked_approver_neither_votes_nor_consents);
     tcase_add_loop_test(tc, an_unused_approval_loses_the_yes_however_the_capability_ends, 0, 4);
@@ -289,4 +305,5 @@ UNIT_MAIN("team", NULL, worlds_end, {
     tcase_add_test(tc, an_incompatible_version_also_binds_older_programs);
     tcase_add_test(tc, a_step_pays_for_its_passes);
     tcase_add_test(tc, a_name_comes_from_above);
+    tcase_add_test(tc, consents_and_proposals_end_with_a_retired_type);
 })
