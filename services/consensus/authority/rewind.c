@@ -63,12 +63,9 @@ static void move_lease(struct authority *authority, uint32_t slot, uint64_t from
                          ? beyond(free_at_ms, authority->time_ms)
                          : beyond(lease->renewed_at_ms, authority->time_ms + REWIND_MARGIN_MS);
 
-    if (by_ms == 0)
-        return;
-    /* A list of an earlier height would judge the new end by the old time, and omit the lease. */
-    undo_store_forget_up_to(&authority->undo->store, authority->undo->height);
-    lease_set_term(authority, slot, beyond(lease->renewed_at_ms, by_ms),
-                   beyond(lease->expires_at_ms, by_ms));
+    if (by_ms > 0)
+        lease_set_term(authority, slot, beyond(lease->renewed_at_ms, by_ms),
+                       beyond(lease->expires_at_ms, by_ms));
 }
 
 static void move_place(struct authority *authority, uint32_t slot, uint64_t from_ms)
@@ -114,6 +111,10 @@ static bool step(struct authority *authority, struct rewind_walk *walk)
 
 bool rewind_go_on(struct authority *authority, struct rewind_walk *walk, uint32_t n)
 {
+    /* Ends move without undo entries. A list of an earlier height would show an object's new end,
+     * and would judge that of a lease by the old time and omit the lease. */
+    if (walk->from_ms != 0)
+        undo_store_forget_up_to(&authority->undo->store, authority->undo->height);
     for (uint32_t i = 0; i < n && walk->from_ms != 0; i++)
         if (!step(authority, walk))
             walk->from_ms = 0;

@@ -237,6 +237,8 @@ START_TEST(a_rewind_moves_lapses_back)
     pass_time(world, 0);
     ck_assert_uint_eq(object_of(world, text("o/1")).typed.lapses_ms,
                       true_ms + REWIND_MARGIN_MS + 1000);
+    const struct object_search before = {.space = text("kernel"), .height = world->height - 1};
+    ck_assert(!authority_remembers_objects(world->authority, &before, world->height));
     pass_time(world, REWIND_MARGIN_MS + 1000);
     ck_assert_str_eq(state_of(world, "o/1"), "stale");
 }
