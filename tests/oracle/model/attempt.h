@@ -1,0 +1,259 @@
+/*
+ * attempt - one execution of a block by the model. Private to this folder.
+ *
+ * The manual leaves a few things to the validators (docs/execution.md, "What is left open"). Where
+ * that is the order of records, the model looks at the product's next record. Otherwise it calls
+ * attempt_choose, and model_apply repeats the block with other choices until one attempt agrees.
+ */
+#ifndef APM2_ORACLE_ATTEMPT_H
+#define APM2_ORACLE_ATTEMPT_H
+
+#include "common/pure/base/must.h"
+#include "common/pure/ledger/records.h"
+#include "tests/oracle/model/model.h"
+
+#define MODEL_ENTRIES_MAX 8192u
+#define DAY_MS UINT64_C(86400000)
+/* After a rewind, what began in the future counts as begun so long from now. */
+#define AFTER_REWIND_MS 30000u
+
+struct attempt {
+    struct model *model;
+    const struct model_block *block;
+
+    struct outcomes_view outcomes;
+    size_t cursor;     /* at the product's next derived record */
+    uint32_t n_events; /* that have their records */
+    struct choices *choices;
+    const char *difference; /* the first one */
+    uint32_t n_agreed;      /* records before it */
+
+    uint64_t n_tickets;
+    bool has_released; /* an event of this block has asked for release_leases */
+
+    /* The present event. */
+    const struct bundle_view *bundle;
+    struct key signer;
+    uint32_t space, position;
+    uint64_t bundle_seq, seq;
+    enum outcome told; /* the product's outcome, for the few decisions that are inputs */
+    enum event_type type;
+    union event_payload payload;
+};
+
+static inline uint32_t attempt_grow(uint32_t *n)
+{
+    MUST(*n < MODEL_ENTRIES_MAX);
+    return (*n)++;
+}
+
+#define APPEND(table) (&(table).at[attempt_grow(&(table).n)])
+#define REMOVE(table, entry)                                                                       \
+    memmove(entry, (entry) + 1, (--(table).n - INDEX(table, entry)) * sizeof(*(entry)))
+
+/* Returns from the calling function if the check gives a rejection. */
+#define REQUIRE(check)                                                                             \
+    do {                                                                                           \
+        const enum outcome checked = (check);                                                      \
+        if (checked != OUTCOME_APPLIED)                                                            \
+            return checked;                                                                        \
+    } while (0)
+
+static inline uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline struct model_need signer_needs(const struct attempt *attempt, const char *right,
+                                             struct span name)
+{
+    return (struct model_need){attempt->signer, attempt->space, span_of_text(right), name};
+}
+
+static inline bool model_is_canonical(const struct wire_event *event)
+{
+    return span_eq(event->canonicalizer, span_of_text("apm2-msgpack")) &&
+           event->canonicalizer_version == 1;
+}
+
+static inline uint64_t model_next_seq(const struct model *model, uint32_t space)
+{
+    return model->spaces.at[space].n_records;
+}
+
+static inline uint64_t model_revision(const struct model *model, uint64_t seq)
+{
+    return model->token_offset + seq + 1;
+}
+
+/* ---- attempt.c ---- */
+
+/* One of 0 to n - 1. The first attempt gets 0. */
+uint32_t attempt_choose(struct attempt *attempt, uint32_t n);
+__attribute__((format(printf, 2, 3))) void attempt_differ(struct attempt *attempt,
+                                                          const char *format, ...);
+
+struct told_record {
+    enum event_type type; /* EVENT_NONE: the product derives nothing more at this point */
+    uint32_t space;
+    struct span bytes;
+    union event_payload payload;
+};
+
+struct told_record attempt_peek(const struct attempt *attempt);
+/* Adds a derived record, which has to be the product's next one. Returns its number. */
+uint64_t attempt_derive(struct attempt *attempt, uint32_t space, enum event_type type,
+                        const union event_payload *payload);
+#define DERIVE(attempt, space, name, ...)                                                          \
+    attempt_derive(attempt, space, EVENT_##name, &(union event_payload){.name = {__VA_ARGS__}})
+/* The product must derive nothing more at this point. */
+void attempt_expect_no_record(struct attempt *attempt);
+
+/* ---- block.c ---- */
+
+void model_execute(struct attempt *attempt);
+
+/* ---- governance.c ---- */
+
+enum outcome model_change_parameter(struct attempt *attempt);
+enum outcome model_create_namespace(struct attempt *attempt);
+enum outcome model_replace_root(struct attempt *attempt);
+enum outcome model_follow_validators(struct attempt *attempt);
+
+/* ---- keys.c ---- */
+
+bool model_speaks_for(const struct model *model, const struct key *signer, const struct key *key);
+/* The same for a holder's name that is a key in hex. */
+bool model_is_holder(const struct model *model, const struct key *signer, struct span holder);
+bool model_is_rotated(const struct model *model, const struct key *key);
+void model_add_actor(struct model *model, const struct key *key);
+void model_forget_actors(struct model *model);
+enum outcome model_rotate(struct attempt *attempt);
+enum outcome model_name_key(struct attempt *attempt);
+
+/* ---- rights.c ---- */
+
+/* Sorted, and each once. Empty: one of them is malformed. */
+struct span model_rights_text(const struct event_list *rights);
+bool model_rights_cover(struct span whole, struct span part);
+/* Is the right there by its name, and not only by a star? */
+bool model_rights_name(struct span rights, const char *right);
+bool model_allows(const struct model_capability *capability, struct model_need need);
+/* Is `capability` the ancestor, or below it? */
+bool model_descends(const struct model *model, uint32_t capability, uint32_t ancestor);
+/* The capability at or above this one whose leases were released. */
+const struct model_capability *model_released_above(const struct model *model, uint32_t capability);
+/* Does the key hold this capability or one above it, live and with power over its leases? */
+bool model_is_above(const struct model *model, const struct key *key, uint32_t capability);
+
+typedef bool model_test(const struct model *model, uint32_t capability, const void *context);
+/* Which capability is charged, of those that allow the need and pass the test, if there is one. */
+uint32_t model_charge(const struct model *model, struct model_need need, model_test *test,
+                      const void *context);
+
+/* ---- room.c ---- */
+
+struct model_demand {
+    enum limit limit; /* LIMIT_actors_max stands for LIMIT_capabilities_max too */
+    uint64_t n, n_free;
+};
+
+uint64_t model_cells(const struct object_fact *object);
+uint64_t model_count_charged(const struct model *model, enum limit limit, uint32_t capability);
+uint64_t model_count_free(const struct model *model, enum limit limit);
+/* Live capabilities, where the roots of one owner count as one. */
+uint64_t model_count_live(const struct model *model);
+uint64_t model_count_actors(const struct model *model);
+bool model_fits_share(const struct model *model, uint32_t capability, struct model_demand demand);
+/* The same for it and all above it. The context is the demand. */
+model_test model_fits_shares;
+model_test model_has_room_for_lease;
+bool model_has_room_for_waiter(const struct model *model, uint32_t payer);
+bool model_key_has_room(const struct model *model, const struct key *key, uint32_t parent);
+
+/* ---- capabilities.c ---- */
+
+enum outcome model_add_capability(struct attempt *attempt, struct model_capability capability);
+void model_revoke_tree(struct model *model, uint32_t capability);
+void model_expire_capabilities(struct attempt *attempt);
+enum outcome model_grant(struct attempt *attempt);
+enum outcome model_delegate(struct attempt *attempt);
+enum outcome model_revoke(struct attempt *attempt);
+
+/* ---- lease_ends.c ---- */
+
+struct model_lease *model_lease_by_id(const struct model *model, const struct hash *id);
+uint32_t model_heir(const struct model *model, const struct model_lease *lease,
+                    const struct key *ender, uint32_t n_capabilities);
+/* It has ended with its session or capability, although no record says so yet. */
+bool model_is_lost(const struct model *model, const struct model_lease *lease);
+bool model_is_unsettled(const struct model *model, const struct model_lease *lease);
+void model_remove_lease(struct attempt *attempt, struct model_lease *lease,
+                        enum model_change_kind kind, uint64_t seq);
+void model_expire_lease(struct attempt *attempt, struct model_lease *lease);
+void model_settle_some_leases(struct attempt *attempt);
+void model_settle_leases(struct attempt *attempt);
+void model_note_outage(struct model *model, uint64_t time_ms);
+void model_expire_leases(struct attempt *attempt);
+void model_rewind_leases(struct model *model);
+
+/* ---- leases.c ---- */
+
+struct hash model_lease_id(const struct attempt *attempt);
+bool model_is_session(const struct model *model, const struct key *key, const struct hash *id);
+bool model_may_release(const struct attempt *attempt, const struct model_lease *lease);
+/* Gives the lease to a waiter, or to the signer of a LeaseIssued that is described as one. */
+enum outcome model_give_lease(struct attempt *attempt, const struct model_waiter *waiter,
+                              bool is_provisional);
+void model_clear_resource(struct attempt *attempt);
+enum outcome model_issue(struct attempt *attempt);
+enum outcome model_renew(struct attempt *attempt);
+enum outcome model_release(struct attempt *attempt);
+enum outcome model_claim_or_abandon_grant(struct attempt *attempt);
+
+/* ---- queues.c ---- */
+
+struct model_queue *model_queue(const struct model *model, uint32_t space, struct span resource);
+enum outcome model_await(struct attempt *attempt);
+enum outcome model_claim_or_abandon(struct attempt *attempt);
+void model_serve_queues(struct attempt *attempt);
+void model_rewind_waiters(struct model *model);
+
+/* ---- objects.c ---- */
+
+/* The object as the present event leaves it if it changes nothing but the revision. */
+struct model_object model_next_object(const struct attempt *attempt, struct span name);
+enum outcome model_bind_object(const struct attempt *attempt, struct span resource,
+                               const struct hash *id, struct object_fact *object);
+/* Charges the signer's capability that has this right. */
+enum outcome model_store(struct attempt *attempt, struct model_object object, struct span right);
+void model_note_object(struct model *model, enum model_change_kind kind,
+                       const struct model_object *object, uint64_t seq);
+void model_expire_object(struct attempt *attempt, struct model_object *object, uint64_t revision);
+void model_end_leased_objects(struct attempt *attempt);
+void model_lapse_objects(struct attempt *attempt);
+void model_rewind_objects(struct model *model);
+
+/* ---- transactions.c ---- */
+
+enum outcome model_transact(struct attempt *attempt);
+
+/* ---- types.c ---- */
+
+struct model_version *model_version_named(const struct model *model,
+                                          const struct model_version *type,
+                                          const struct hash *digest);
+enum outcome model_register(struct attempt *attempt);
+enum outcome model_consent(struct attempt *attempt);
+
+/* ---- seats.c ---- */
+
+uint32_t model_approver(const struct model_version *version, const struct key *key);
+/* The approvers for which the signer speaks, a bit each. */
+uint64_t model_own_votes(const struct attempt *attempt, const struct model_version *version);
+enum outcome model_check_approver(const struct attempt *attempt, const struct model_version *type);
+/* Finds what the vote rests on, unless that is known. */
+void model_find_seat(struct attempt *attempt, struct model_version *version, uint32_t i);
+void model_offer_seats(struct attempt *attempt, uint32_t capability);
+
+#endif

@@ -1,0 +1,163 @@
+/* What T0 approves: parameters, namespaces and new roots. */
+#include <stdlib.h>
+
+#include "tests/oracle/model/attempt.h"
+
+#define APPROVAL_SIZE (sizeof(struct key) + sizeof(struct sig))
+
+/* The model does not know the validators, so what concerns them is an input. */
+enum outcome model_follow_validators(struct attempt *attempt)
+{
+    if (attempt->type == EVENT_RootSetChanged && attempt->told == OUTCOME_APPLIED) {
+        attempt->model->parameters.t0_keys = attempt->payload.RootSetChanged.keys;
+        attempt->model->parameters.t0_threshold = attempt->payload.RootSetChanged.threshold;
+    }
+    return attempt->told;
+}
+
+static bool is_alone(const struct attempt *attempt)
+{
+    return attempt->block->n_bundles == 1 && attempt->bundle->events.n == 1 &&
+           !hash_is_zero(&attempt->block->header->next_set);
+}
+
+static bool t0_approves(const struct model *model, struct span approvals)
+{
+    const struct span keys = model->parameters.t0_keys;
+    uint64_t n = 0;
+
+    for (size_t at = 0; at < approvals.size; at += APPROVAL_SIZE)
+        for (size_t key = 0; key < keys.size; key += sizeof(struct key))
+            n += memcmp(approvals.data + at, keys.data + key, sizeof(struct key)) == 0;
+    return n >= model->parameters.t0_threshold;
+}
+
+static enum outcome check_approval(const struct model *model, uint64_t expires_ms, bool is_approved)
+{
+    if (expires_ms <= model->time_ms)
+        return OUTCOME_APPROVAL_EXPIRED;
+    if (expires_ms > model->time_ms + 30 * DAY_MS)
+        return OUTCOME_APPROVAL_TOO_LONG;
+    return is_approved ? OUTCOME_APPLIED : OUTCOME_NOT_APPROVED;
+}
+
+static enum outcome assign_number(struct model *next, const char *name, const char *text)
+{
+    char *end;
+    const uint64_t value = strtoull(text, &end, 10);
+
+    if (end == text || *end != 0)
+        return OUTCOME_BAD_PAYLOAD;
+    for (enum limit limit = 0; limit < LIMITS && next->rules >= 3; limit++) {
+        if (strcmp(name, limit_info(limit)->name) != 0 || value > limit_info(limit)->highest)
+            continue;
+        if (value < next->parameters.limits[limit])
+            return OUTCOME_LIMIT_LOWERED;
+        next->parameters.limits[limit] = value;
+        return OUTCOME_APPLIED;
+    }
+    if (strcmp(name, "reads_open") == 0 && value <= 1)
+        next->parameters.reads_open = value;
+    else if (strcmp(name, "rules_version") == 0 && value >= next->rules)
+        next->parameters.rules_version = value;
+    else
+        return OUTCOME_BAD_PAYLOAD;
+    return OUTCOME_APPLIED;
+}
+
+enum outcome model_change_parameter(struct attempt *attempt)
+{
+    const struct payload_ParameterChanged *asked = &attempt->payload.ParameterChanged;
+    struct model next = *attempt->model;
+    char text[256] = "", *value = text;
+
+    (void)span_to_text(asked->assignment, text, sizeof(text));
+    const bool rewinds = strcmp(text, "clock=resume") == 0 && next.rules >= 3;
+    next.raises_revisions = strcmp(text, "revisions=raise") == 0 && next.rules >= 4;
+    const char *name = strsep(&value, "=");
+    if (!is_alone(attempt))
+        return OUTCOME_NOT_ALONE;
+    if (value == NULL)
+        return OUTCOME_BAD_PAYLOAD;
+    const bool is_wall = strcmp(value, "wall") == 0;
+    const uint32_t clock = strncmp(name, "clock.", 6) == 0 && (is_wall || strcmp(value, "hlc") == 0)
+                               ? model_space(&next, span_of_text(name + 6))
+                               : MODEL_NONE;
+    if (!rewinds && !next.raises_revisions && clock == MODEL_NONE)
+        REQUIRE(assign_number(&next, name, value));
+    if (asked->number != ++next.n_parameter_changes)
+        return OUTCOME_PARAMETERS_CHANGED;
+    const bool validators_approve = attempt->told != OUTCOME_NOT_APPROVED;
+    REQUIRE(check_approval(&next, asked->expires_at_ms,
+                           strcmp(name, "rules_version") == 0
+                               ? validators_approve
+                               : t0_approves(&next, asked->approvals) ||
+                                     (rewinds && validators_approve)));
+    if (clock != MODEL_NONE)
+        next.spaces.at[clock].has_wall_clock = is_wall;
+    *attempt->model = next;
+    return OUTCOME_APPLIED;
+}
+
+enum outcome model_create_namespace(struct attempt *attempt)
+{
+    const struct payload_NamespaceCreated *asked = &attempt->payload.NamespaceCreated;
+    struct model *model = attempt->model;
+    const struct model_capability root = {.space = model->spaces.n,
+                                          .parent = MODEL_NONE,
+                                          .id = span_of_text("root"),
+                                          .rights = span_of_text("*/*"),
+                                          .subject = asked->owner,
+                                          .granter = asked->owner};
+
+    if (!is_alone(attempt))
+        return OUTCOME_NOT_ALONE;
+    if (!span_eq(asked->name, attempt->bundle->body.space))
+        return OUTCOME_BAD_PAYLOAD;
+    if (model_space(model, asked->name) != MODEL_NONE)
+        return OUTCOME_NAMESPACE_EXISTS;
+    if (model_is_rotated(model, &asked->owner))
+        return OUTCOME_KEY_ROTATED_AWAY;
+    REQUIRE(check_approval(model, asked->expires_at_ms, t0_approves(model, asked->approvals)));
+    REQUIRE(model_add_capability(attempt, root));
+
+    /* The event's record moves from `kernel` to the new namespace. */
+    struct model_record *record = &model->records.at[model->records.n - 1];
+    model->spaces.at[record->space].n_records--;
+    record->space = root.space;
+    record->seq = 0;
+    *APPEND(model->spaces) = (struct model_space){.name = asked->name, .n_records = 1};
+    return OUTCOME_APPLIED;
+}
+
+enum outcome model_replace_root(struct attempt *attempt)
+{
+    const struct payload_NamespaceRootReplaced *asked = &attempt->payload.NamespaceRootReplaced;
+    struct model *model = attempt->model;
+    struct model_space *space = &model->spaces.at[attempt->space];
+    struct model_capability *root = model_capability(model, attempt->space, asked->capability_id);
+
+    if (!is_alone(attempt))
+        return OUTCOME_NOT_ALONE;
+    if (!span_eq(asked->name, space->name))
+        return OUTCOME_BAD_PAYLOAD;
+    if (root == NULL || root->depth > 0)
+        return OUTCOME_CAPABILITY_NOT_FOUND;
+    if (asked->number != space->n_root_changes + 1)
+        return OUTCOME_ROOT_CHANGED;
+    if (model_is_rotated(model, &asked->owner))
+        return OUTCOME_KEY_ROTATED_AWAY;
+    REQUIRE(check_approval(model, asked->expires_at_ms, t0_approves(model, asked->approvals)));
+
+    space->n_root_changes++;
+    root->subject = root->granter = asked->owner;
+    model_add_actor(model, &asked->owner);
+    EACH (child, model->capabilities)
+        if (!asked->keep_delegations && child->parent == INDEX(model->capabilities, root))
+            model_revoke_tree(model, INDEX(model->capabilities, child));
+    EACH (lease, model->leases)
+        if (asked->release_leases &&
+            model_descends(model, lease->payer, INDEX(model->capabilities, root)))
+            lease->is_released_by_t0 = true;
+    return OUTCOME_APPLIED;
+}

@@ -1,0 +1,201 @@
+/* The events that issue, renew, claim and release leases. */
+#include "tests/oracle/model/attempt.h"
+
+struct model_lease *model_lease(const struct model *model, uint32_t space, struct span resource)
+{
+    EACH (lease, model->leases)
+        if (lease->space == space && span_eq(lease->resource, resource))
+            return lease;
+    return NULL;
+}
+
+struct hash model_lease_id(const struct attempt *attempt)
+{
+    struct hash id = attempt->bundle->id;
+
+    id.b[30] = (uint8_t)(attempt->position >> 8);
+    id.b[31] = (uint8_t)attempt->position;
+    return id;
+}
+
+static bool is_issuer_or_holder(const struct model *model, const struct key *key,
+                                const struct model_lease *lease)
+{
+    return model_speaks_for(model, key, &lease->issuer) ||
+           model_is_holder(model, key, lease->holder);
+}
+
+static bool may_renew(const struct model *model, const struct key *key,
+                      const struct model_lease *lease)
+{
+    const struct model_capability *payer = &model->capabilities.at[lease->payer];
+
+    return is_issuer_or_holder(model, key, lease) ||
+           (!payer->is_removed && key_eq(&payer->subject, key));
+}
+
+bool model_may_release(const struct attempt *attempt, const struct model_lease *lease)
+{
+    const struct model *model = attempt->model;
+
+    return is_issuer_or_holder(model, &attempt->signer, lease) ||
+           (model_is_above(model, &attempt->signer, lease->payer) &&
+            model_heir(model, lease, &attempt->signer, model->capabilities.n) == MODEL_NONE);
+}
+
+bool model_is_session(const struct model *model, const struct key *key, const struct hash *id)
+{
+    const struct model_lease *session = model_lease_by_id(model, id);
+
+    return session != NULL && hash_is_zero(&session->session) && !model_is_lost(model, session) &&
+           may_renew(model, key, session);
+}
+
+/* ---- new leases ---- */
+
+enum outcome model_give_lease(struct attempt *attempt, const struct model_waiter *waiter,
+                              bool is_provisional)
+{
+    struct model *model = attempt->model;
+    const struct payload_LeaseIssued *asked = &waiter->asked;
+    const struct model_need need = {waiter->issuer, waiter->space, span_of_text("lease/issue"),
+                                    asked->resource};
+    struct model_lease lease = {.space = waiter->space,
+                                .resource = asked->resource,
+                                .holder = asked->holder,
+                                .id = waiter->id,
+                                .session = asked->session,
+                                .issuer = waiter->issuer,
+                                .seq = attempt->seq,
+                                .issued_ms = model->time_ms,
+                                .renewed_ms = model->time_ms,
+                                .expires_ms = model->time_ms + asked->ttl_ms};
+    const uint32_t n_changes = model->changes.n;
+
+    if (!hash_is_zero(&asked->session) &&
+        !model_is_session(model, &waiter->issuer, &asked->session))
+        return OUTCOME_LEASE_NO_SESSION;
+    model_settle_some_leases(attempt);
+    lease.payer = model_charge(model, need, model_has_room_for_lease, NULL);
+    if (lease.payer == MODEL_NONE)
+        return OUTCOME_LEASE_SHARE_FULL;
+    if (model_count_free(model, LIMIT_leases_max) == 0)
+        return OUTCOME_STATE_FULL;
+    if (is_provisional) {
+        const uint64_t claim_ms = smaller(8000, 9000 - model->parameters.time_ahead_max_ms);
+        lease.seq = attempt_derive(attempt, lease.space, EVENT_LeaseIssued,
+                                   &(union event_payload){.LeaseIssued = *asked});
+        lease.unclaimed_ttl_ms = asked->ttl_ms;
+        lease.expires_ms = model->time_ms + smaller(asked->ttl_ms, claim_ms);
+    }
+    lease.is_stray = model_is_unsettled(model, &lease);
+    lease.token = model->token_offset + lease.seq;
+    *APPEND(model->leases) = lease;
+
+    /* The event's own record precedes those of the leases that have made room for it. */
+    struct model_change *change = APPEND(model->changes);
+    for (; !is_provisional && INDEX(model->changes, change) > n_changes; change--)
+        change[0] = change[-1];
+    *change = (struct model_change){LEASE_IS_GRANTED, lease.space, lease.seq, .lease = lease};
+    return OUTCOME_APPLIED;
+}
+
+void model_clear_resource(struct attempt *attempt)
+{
+    struct model_lease *lease =
+        model_lease(attempt->model, attempt->space, attempt->payload.LeaseIssued.resource);
+
+    if (lease != NULL && model_is_lost(attempt->model, lease))
+        model_expire_lease(attempt, lease);
+}
+
+enum outcome model_issue(struct attempt *attempt)
+{
+    const struct payload_LeaseIssued *asked = &attempt->payload.LeaseIssued;
+    const struct model_waiter taker = {.space = attempt->space,
+                                       .asked = *asked,
+                                       .id = model_lease_id(attempt),
+                                       .issuer = attempt->signer};
+
+    if (attempt->model->rules < 3)
+        model_clear_resource(attempt);
+    const struct model_lease *held = model_lease(attempt->model, attempt->space, asked->resource);
+    const struct model_queue *queue = model_queue(attempt->model, attempt->space, asked->resource);
+    if (held != NULL)
+        DERIVE(attempt, held->space, LeaseConflict, held->resource, held->id, held->holder,
+               asked->holder);
+    if (held != NULL || (queue != NULL && !hash_eq(&queue->released_by, &attempt->bundle->id)))
+        return OUTCOME_LEASE_CONFLICT;
+    return model_give_lease(attempt, &taker, false);
+}
+
+/* ---- existing leases. All these events begin with the fields of a LeaseReleased. ---- */
+
+static enum outcome find_named(const struct attempt *attempt, struct model_lease **ret_lease)
+{
+    const struct payload_LeaseReleased *asked = &attempt->payload.LeaseReleased;
+    struct model_lease *lease = model_lease(attempt->model, attempt->space, asked->resource);
+
+    if (hash_is_zero(&asked->lease_id)) {
+        if (lease == NULL || lease->seq < attempt->bundle_seq)
+            return OUTCOME_LEASE_UNNAMED;
+    } else if (lease == NULL || !hash_eq(&lease->id, &asked->lease_id)) {
+        return OUTCOME_LEASE_LOST;
+    }
+    if (model_is_lost(attempt->model, lease))
+        return OUTCOME_LEASE_LOST;
+    if (attempt->type == EVENT_LeaseReleased ? !model_may_release(attempt, lease)
+                                             : !may_renew(attempt->model, &attempt->signer, lease))
+        return OUTCOME_LEASE_NOT_HOLDER;
+    *ret_lease = lease;
+    return OUTCOME_APPLIED;
+}
+
+static void extend(const struct model *model, struct model_lease *lease, uint64_t ttl_ms)
+{
+    const bool is_longer = model->time_ms + ttl_ms >= lease->expires_ms;
+
+    lease->unclaimed_ttl_ms = 0;
+    if (is_longer)
+        lease->expires_ms = model->time_ms + ttl_ms;
+    if (is_longer || model->rules < 3)
+        lease->renewed_ms = model->time_ms;
+}
+
+enum outcome model_renew(struct attempt *attempt)
+{
+    struct model_lease *lease = NULL;
+
+    REQUIRE(find_named(attempt, &lease));
+    extend(attempt->model, lease, attempt->payload.LeaseRenewed.ttl_ms);
+    lease->n_renewals++;
+    lease->wants_grace = attempt->type == EVENT_LeaseRenewedWithGrace;
+    lease->grace_ms = 0;
+    return OUTCOME_APPLIED;
+}
+
+enum outcome model_release(struct attempt *attempt)
+{
+    struct model_lease *lease = NULL;
+
+    REQUIRE(find_named(attempt, &lease));
+    struct model_queue *queue = model_queue(attempt->model, lease->space, lease->resource);
+    if (queue != NULL)
+        queue->released_by = attempt->bundle->id;
+    model_remove_lease(attempt, lease, LEASE_IS_RELEASED, attempt->seq);
+    return OUTCOME_APPLIED;
+}
+
+enum outcome model_claim_or_abandon_grant(struct attempt *attempt)
+{
+    struct model_lease *lease = NULL;
+
+    REQUIRE(find_named(attempt, &lease));
+    if (lease->unclaimed_ttl_ms == 0)
+        return attempt->type == EVENT_LeaseClaimed ? OUTCOME_APPLIED : OUTCOME_LEASE_LOST;
+    if (attempt->type == EVENT_LeaseClaimed)
+        extend(attempt->model, lease, lease->unclaimed_ttl_ms);
+    else
+        model_expire_lease(attempt, lease);
+    return OUTCOME_APPLIED;
+}

@@ -1,0 +1,183 @@
+/* Waiting for a lease. */
+#include "tests/oracle/model/attempt.h"
+
+#define SILENT_MS 600000u
+#define CALLED_MS 8000u
+
+struct model_queue *model_queue(const struct model *model, uint32_t space, struct span resource)
+{
+    EACH (queue, model->queues)
+        if (queue->space == space && span_eq(queue->resource, resource))
+            return queue;
+    return NULL;
+}
+
+static struct model_queue *queue_of(const struct model *model, const struct model_waiter *waiter)
+{
+    return model_queue(model, waiter->space, waiter->asked.resource);
+}
+
+static struct model_waiter *first_in(const struct model *model, const struct model_queue *queue)
+{
+    EACH (waiter, model->waiters)
+        if (queue_of(model, waiter) == queue)
+            return waiter;
+    return NULL;
+}
+
+static void leave(struct model *model, struct model_waiter *waiter)
+{
+    struct model_queue *queue = queue_of(model, waiter);
+
+    REMOVE(model->waiters, waiter);
+    if (first_in(model, queue) == NULL)
+        REMOVE(model->queues, queue);
+}
+
+/* The key that would get the lease. Zero: nobody has the right any more. */
+static struct key owner_of(const struct model *model, const struct model_waiter *waiter)
+{
+    const struct model_capability *payer = &model->capabilities.at[waiter->payer];
+    const struct model_need need = {model_newest_key(model, &waiter->issuer), waiter->space,
+                                    span_of_text("lease/issue"), waiter->asked.resource};
+
+    if (model_may(model, need))
+        return need.key;
+    return payer->state == ROW_LIVE ? payer->subject : (struct key){{0}};
+}
+
+static uint32_t find_payer(const struct attempt *attempt, struct span resource)
+{
+    const struct model_need need = signer_needs(attempt, "lease/issue", resource);
+    const uint32_t payer = model_charge(attempt->model, need, model_has_room_for_lease, NULL);
+
+    return payer != MODEL_NONE ? payer : model_charge(attempt->model, need, NULL, NULL);
+}
+
+/* For a free resource. Leases that are still to be removed may yet make room. */
+static enum outcome check_room(struct attempt *attempt, uint32_t payer)
+{
+    const struct model *model = attempt->model;
+    const bool has_share = model_has_room_for_lease(model, payer, NULL);
+
+    if (has_share && model_count_free(model, LIMIT_leases_max) > 0)
+        return OUTCOME_APPLIED;
+    EACH (lease, model->leases)
+        if (!lease->is_stray && model_is_unsettled(model, lease))
+            return OUTCOME_APPLIED;
+    if (attempt->has_released && attempt_choose(attempt, 2) == 0)
+        return OUTCOME_APPLIED;
+    return has_share ? OUTCOME_STATE_FULL : OUTCOME_LEASE_SHARE_FULL;
+}
+
+enum outcome model_await(struct attempt *attempt)
+{
+    const struct payload_LeaseIssued *asked = &attempt->payload.LeaseIssued;
+    struct model *model = attempt->model;
+    const bool is_free = model_lease(model, attempt->space, asked->resource) == NULL;
+    const struct model_waiter waiter = {.space = attempt->space,
+                                        .payer = find_payer(attempt, asked->resource),
+                                        .asked = *asked,
+                                        .id = model_lease_id(attempt),
+                                        .issuer = attempt->signer,
+                                        .since_ms = model->time_ms,
+                                        .expires_ms = model->time_ms + SILENT_MS};
+
+    if (!hash_is_zero(&asked->session) &&
+        !model_is_session(model, &attempt->signer, &asked->session))
+        return OUTCOME_LEASE_NO_SESSION;
+    if (is_free)
+        REQUIRE(check_room(attempt, waiter.payer));
+    if (!model_has_room_for_waiter(model, waiter.payer))
+        return OUTCOME_LEASE_QUEUE_FULL;
+    if (queue_of(model, &waiter) == NULL)
+        *APPEND(model->queues) = (struct model_queue){attempt->space, asked->resource,
+                                                      .ticket = is_free ? ++attempt->n_tickets : 0};
+    *APPEND(model->waiters) = waiter;
+    return OUTCOME_APPLIED;
+}
+
+enum outcome model_claim_or_abandon(struct attempt *attempt)
+{
+    const struct payload_LeaseClaimed *asked = &attempt->payload.LeaseClaimed;
+    struct model *model = attempt->model;
+    struct model_waiter *named = NULL;
+
+    EACH (waiter, model->waiters)
+        if (hash_eq(&waiter->id, &asked->lease_id) &&
+            queue_of(model, waiter) == model_queue(model, attempt->space, asked->resource))
+            named = waiter;
+    if (named == NULL)
+        return model_claim_or_abandon_grant(attempt);
+    const struct key owner = owner_of(model, named);
+    if (!key_eq(&owner, &attempt->signer) &&
+        !model_is_holder(model, &attempt->signer, named->asked.holder))
+        return OUTCOME_LEASE_NOT_HOLDER;
+    if (attempt->type == EVENT_LeaseAbandoned) {
+        leave(model, named);
+        return OUTCOME_APPLIED;
+    }
+    if (model->capabilities.at[named->payer].state != ROW_LIVE) {
+        if (!model_has_room_for_waiter(model, find_payer(attempt, asked->resource)))
+            return OUTCOME_LEASE_QUEUE_FULL;
+        named->payer = find_payer(attempt, asked->resource);
+    }
+    named->is_called = false;
+    named->expires_ms = model->time_ms + SILENT_MS;
+    return OUTCOME_APPLIED;
+}
+
+static struct model_queue *next_to_serve(const struct model *model)
+{
+    struct model_queue *next = NULL;
+
+    EACH (queue, model->queues)
+        if (queue->ticket > 0 && (next == NULL || queue->ticket < next->ticket))
+            next = queue;
+    return next;
+}
+
+static void serve(struct attempt *attempt, struct model_queue *queue)
+{
+    struct model *model = attempt->model;
+    struct model_waiter *first = first_in(model, queue);
+
+    queue->ticket = 0;
+    if (model_lease(model, queue->space, queue->resource) != NULL)
+        return;
+    first->issuer = owner_of(model, first);
+    if (key_is_zero(&first->issuer) || model_give_lease(attempt, first, true) != OUTCOME_APPLIED)
+        queue->ticket = ++attempt->n_tickets;
+    leave(model, first);
+}
+
+void model_serve_queues(struct attempt *attempt)
+{
+    struct model *model = attempt->model;
+
+    for (uint32_t i = model->waiters.n; i-- > 0;) {
+        struct model_waiter *waiter = &model->waiters.at[i];
+        const struct hash *session = &waiter->asked.session;
+        if (waiter->expires_ms <= model->time_ms ||
+            (!hash_is_zero(session) && model_lease_by_id(model, session) == NULL))
+            leave(model, waiter);
+    }
+    for (struct model_queue *queue; (queue = next_to_serve(model)) != NULL;)
+        serve(attempt, queue);
+    EACH (waiter, model->waiters) {
+        if (!queue_of(model, waiter)->calls_waiters)
+            continue;
+        waiter->is_called = true;
+        waiter->expires_ms = smaller(waiter->expires_ms, model->time_ms + CALLED_MS);
+    }
+    EACH (queue, model->queues)
+        queue->calls_waiters = false;
+}
+
+void model_rewind_waiters(struct model *model)
+{
+    EACH (waiter, model->waiters)
+        waiter->expires_ms =
+            smaller(waiter->expires_ms,
+                    model->time_ms + AFTER_REWIND_MS + (waiter->is_called ? CALLED_MS : SILENT_MS));
+}

@@ -1,0 +1,197 @@
+/* Registering versions of types, and the consent of their approvers. Whether a definition is valid
+ * or compatible is an input, which tests/schema checks. */
+#include "tests/oracle/model/attempt.h"
+
+struct model_version *model_version(const struct model *model, uint32_t space, struct span prefix,
+                                    uint64_t number)
+{
+    struct model_version *found = NULL;
+
+    EACH (version, model->versions)
+        if (version->space == space && span_eq(version->prefix, prefix) &&
+            (number == 0 || version->number == number))
+            found = version;
+    return found;
+}
+
+struct model_version *model_version_named(const struct model *model,
+                                          const struct model_version *type,
+                                          const struct hash *digest)
+{
+    for (uint32_t number = type->number; number > 0; number--) {
+        struct model_version *version = model_version(model, type->space, type->prefix, number);
+        if (hash_eq(&version->digest, digest))
+            return version;
+    }
+    return NULL;
+}
+
+static bool has_objects(const struct model *model, const struct model_version *type)
+{
+    EACH (object, model->objects)
+        if (object->space == type->space && span_eq(object->type_prefix, type->prefix))
+            return true;
+    return false;
+}
+
+static bool is_in_force(const struct model *model, const struct model_version *version)
+{
+    return version == model_version(model, version->space, version->prefix, 0) &&
+           (!definition_is_retired(version->definition) || has_objects(model, version));
+}
+
+struct model_version *model_type(const struct model *model, uint32_t space, struct span name)
+{
+    EACH (version, model->versions)
+        if (version->space == space && span_begins(name, version->prefix) &&
+            is_in_force(model, version))
+            return version;
+    return NULL;
+}
+
+/* ---- consent ---- */
+
+bool model_consents(const struct model *model, const struct model_version *version, uint32_t i,
+                    const struct hash *digest)
+{
+    const struct model_consent *consent = &version->consents[i];
+
+    return hash_eq(&consent->digest, digest) && model_has_vote(model, version, i) &&
+           model->time_ms < consent->time_ms + 7 * DAY_MS &&
+           consent->time_ms <= model->time_ms + AFTER_REWIND_MS;
+}
+
+/* `among` has a bit for each approver. */
+static uint32_t count_consents(const struct model *model, const struct model_version *type,
+                               const struct hash *digest, uint64_t among)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < definition_approvers(type->definition).n_keys; i++)
+        n += (among >> i & 1) && model_consents(model, type, i, digest);
+    return n;
+}
+
+enum outcome model_consent(struct attempt *attempt)
+{
+    const struct payload_SchemaApproved *asked = &attempt->payload.SchemaApproved;
+    struct model_version *type = model_type(attempt->model, attempt->space, asked->resource);
+
+    if (type == NULL || !span_eq(type->prefix, asked->resource) ||
+        !hash_eq(&type->digest, &asked->replaces))
+        return OUTCOME_SCHEMA_CHANGED;
+    REQUIRE(model_check_approver(attempt, type));
+    const uint32_t i = model_approver(type, &attempt->signer);
+    const uint64_t former_keys = model_own_votes(attempt, type) & ~(UINT64_C(1) << i);
+    if (count_consents(attempt->model, type, &asked->digest, former_keys) > 0)
+        return OUTCOME_VOTE_REPEATED;
+    model_find_seat(attempt, type, i);
+    type->consents[i] = (struct model_consent){asked->digest, attempt->model->time_ms};
+    return OUTCOME_APPLIED;
+}
+
+/* ---- new versions ---- */
+
+static bool has_same_approvers(const struct definition *a, const struct definition *b)
+{
+    const struct definition_approvers x = definition_approvers(a), y = definition_approvers(b);
+
+    return x.need == y.need && span_eq(span_of(x.keys, x.n_keys * sizeof(struct key)),
+                                       span_of(y.keys, y.n_keys * sizeof(struct key)));
+}
+
+/* `type` is the version in force, or NULL. */
+static enum outcome add_version(struct attempt *attempt, const struct model_version *type,
+                                struct model_version next, bool is_breaking)
+{
+    struct model *model = attempt->model;
+    const struct model_version *last = model_version(model, next.space, next.prefix, 0);
+    const struct definition_approvers approvers = definition_approvers(next.definition);
+    const bool continues = type != NULL && !is_breaking;
+
+    if (attempt->told == OUTCOME_SCHEMA_FULL &&
+        model->versions.n >= 100) /* this room is an input */
+        return attempt->told;
+    next.definition =
+        (const void *)model_copy(span_of(next.definition, definition_size(next.definition))).data;
+    next.number = last != NULL ? last->number + 1 : 1;
+    next.compatible_since = continues ? type->compatible_since : next.number;
+    next.votes_since = continues && has_same_approvers(type->definition, next.definition)
+                           ? type->votes_since
+                           : next.number;
+    for (uint32_t i = 0; i < approvers.n_keys && model->rules >= 4; i++) {
+        if (type != NULL && model_approver(type, &approvers.keys[i]) != MODEL_NONE) {
+            next.seats[i] = type->seats[model_approver(type, &approvers.keys[i])];
+            continue;
+        }
+        next.seats[i].since = model_revision(model, attempt->seq);
+        model_find_seat(attempt, &next, i);
+    }
+    *APPEND(model->versions) = next;
+    return OUTCOME_APPLIED;
+}
+
+static enum outcome replace_version(struct attempt *attempt, struct model_version *type,
+                                    const struct payload_SchemaDefined *asked,
+                                    const struct model_version *next)
+{
+    const struct model *model = attempt->model;
+    const struct model_version *replaced = model_version_named(model, type, &asked->replaces);
+    const bool is_breaking =
+        replaced != NULL && !definition_is_compatible(replaced->definition, next->definition, NULL);
+
+    if (is_breaking && !asked->breaking)
+        return OUTCOME_SCHEMA_INCOMPATIBLE;
+    if (hash_eq(&next->digest, &type->digest))
+        return OUTCOME_APPLIED;
+    if (replaced != type)
+        return OUTCOME_SCHEMA_CHANGED;
+    if (has_objects(model, type) &&
+        !definition_keeps_states(type->definition, next->definition, NULL))
+        return OUTCOME_SCHEMA_PREFIX_IN_USE;
+    if (asked->proposal) {
+        type->proposal = (struct model_consent){next->digest, model->time_ms};
+        return OUTCOME_APPLIED;
+    }
+    if (count_consents(model, type, &next->digest, ~model_own_votes(attempt, type)) <
+        definition_approvers(type->definition).need)
+        return OUTCOME_SCHEMA_NOT_APPROVED;
+    return add_version(attempt, type, *next, is_breaking);
+}
+
+enum outcome model_register(struct attempt *attempt)
+{
+    static struct definition_room room;
+    const struct model *model = attempt->model;
+    const bool is_basic = attempt->type == EVENT_SchemaRegistered;
+    struct payload_SchemaDefined asked = attempt->payload.SchemaDefined;
+    struct model_version *type = model_type(model, attempt->space, asked.resource);
+    const struct model_version next = {
+        .space = attempt->space,
+        .prefix = asked.resource,
+        .digest = definition_digest(asked.definition),
+        .definition =
+            (is_basic ? definition_read_basic : definition_read)(asked.definition, &room, NULL),
+        .registrant = attempt->signer,
+        .time_ms = model->time_ms,
+        .height = model->height,
+        .seq = attempt->seq};
+
+    if (is_basic)
+        asked.breaking = asked.proposal = 0;
+    if (next.definition == NULL)
+        return OUTCOME_SCHEMA_INVALID;
+    EACH (other, model->versions)
+        if (other->space == next.space &&
+            span_begins(other->prefix, next.prefix) != span_begins(next.prefix, other->prefix) &&
+            is_in_force(model, other))
+            return OUTCOME_SCHEMA_OVERLAPS;
+    if (type != NULL)
+        return replace_version(attempt, type, &asked, &next);
+    if (!hash_is_zero(&asked.replaces) || asked.proposal)
+        return OUTCOME_SCHEMA_CHANGED;
+    EACH (object, model->objects)
+        if (object->space == next.space && span_begins(object->fact.name, next.prefix))
+            return OUTCOME_SCHEMA_PREFIX_IN_USE;
+    return add_version(attempt, NULL, next, false);
+}

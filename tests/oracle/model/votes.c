@@ -1,0 +1,198 @@
+/* Approvals by k of n. */
+#include "common/pure/base/hash.h"
+#include "tests/oracle/model/steps.h"
+
+/* The states in which votes are cast, a bit each. */
+static uint32_t pending_states(const struct definition *definition)
+{
+    uint32_t states = 0;
+
+    for (uint32_t i = 0; i < definition_n_steps(definition); i++) {
+        const struct definition_step step = definition_step(definition, i);
+        states |= step.needs_approval ? step.from : 0;
+    }
+    return states;
+}
+
+bool model_is_pending(const struct definition *definition, uint32_t state)
+{
+    return (pending_states(definition) >> state & 1) != 0;
+}
+
+uint32_t model_pending_state(const struct definition *definition, uint32_t state)
+{
+    const uint32_t pending = pending_states(definition);
+    uint32_t before = 0;
+    bool can_be_used = false;
+
+    for (uint32_t i = 0; i < definition_n_steps(definition); i++) {
+        const struct definition_step step = definition_step(definition, i);
+        if (step.needs_approval && step.only_target == state)
+            before |= step.from;
+        can_be_used |= (step.from >> state & 1) && !step.stays && (step.from & pending) == 0;
+    }
+    return before != 0 && can_be_used && !(pending >> state & 1) ? (uint32_t)__builtin_ctz(before)
+                                                                 : MODEL_NONE;
+}
+
+/* The version that lists the voters. Without votes, that is the newest. */
+static const struct model_version *voters_of(const struct model *model,
+                                             const struct model_object *object)
+{
+    return model_version(model, object->space, object->type_prefix,
+                         object->fact.typed.votes_version);
+}
+
+uint64_t model_remaining_yeses(const struct model *model, const struct model_object *object)
+{
+    const struct definition *definition = model_type_of(model, object)->definition;
+    const struct model_version *voters = voters_of(model, object);
+    const uint32_t state = model_state_of(model, object);
+    uint64_t yes = object->fact.typed.yes;
+
+    if (yes == 0 || (!model_is_pending(definition, state) &&
+                     model_pending_state(definition, state) == MODEL_NONE))
+        return yes;
+    for (uint32_t i = 0; i < definition_approvers(voters->definition).n_keys; i++)
+        if (!model_has_vote(model, voters, i) ||
+            model_seat(model, voters, i)->since > object->fact.revision)
+            yes &= ~(UINT64_C(1) << i);
+    return yes;
+}
+
+struct model_tally model_tally(const struct model *model, const struct model_object *object)
+{
+    if (object->fact.typed.votes_version < model_type_of(model, object)->votes_since)
+        return (struct model_tally){0, 0, NULL};
+    return (struct model_tally){model_remaining_yeses(model, object), object->fact.typed.no, NULL};
+}
+
+struct model_request model_request(const struct model *model, const struct model_object *object)
+{
+    const struct definition *definition = model_type_of(model, object)->definition;
+    const struct object_typed *stored = &object->fact.typed;
+    const struct model_tally tally = model_tally(model, object);
+    uint32_t state = model_state_of(model, object);
+
+    if (!model_is_pending(definition, state) && model_remaining_yeses(model, object) != stored->yes)
+        state = model_pending_state(definition, state);
+    if (model_is_pending(definition, state))
+        return (struct model_request){definition_state(definition, state).name,
+                                      definition_approvers(definition), tally.yes, tally.no};
+    return (struct model_request){stored->state,
+                                  definition_approvers(voters_of(model, object)->definition),
+                                  stored->yes, stored->no};
+}
+
+/* ---- a vote ---- */
+
+static enum outcome check_on_pending(const struct attempt *attempt, const struct model_step *step,
+                                     const struct model_object *object)
+{
+    const struct model *model = attempt->model;
+    const struct model_tally tally = model_tally(model, object);
+    const uint64_t own = model_own_votes(attempt, step->type);
+    const enum step_vote vote = step->asked.vote;
+
+    if (vote == STEP_VOTE_CANCEL)
+        return OUTCOME_STEP_WRONG_STATE;
+    if (model_speaks_for(model, &attempt->signer, &object->fact.typed.creator) ||
+        model_speaks_for(model, &attempt->signer, &object->requester))
+        return OUTCOME_VOTE_OWN_REQUEST;
+    if (vote == STEP_VOTE_RETRACT)
+        return tally.yes & own ? OUTCOME_APPLIED : OUTCOME_VOTE_NO_YES;
+    if ((tally.no & own) || ((tally.yes & own) && (vote == STEP_VOTE_YES || model->rules < 4)))
+        return OUTCOME_VOTE_REPEATED;
+    return OUTCOME_APPLIED;
+}
+
+static enum outcome check_vote(const struct attempt *attempt, const struct model_step *step,
+                               const struct model_object *object)
+{
+    const struct model *model = attempt->model;
+    const enum step_vote vote = step->asked.vote;
+    const bool is_owner =
+        vote == STEP_VOTE_CANCEL &&
+        model_may(model, signer_needs(attempt, "schema/register", step->type->prefix));
+
+    /* A retired type may just have lost its last object, and with it its approvers. */
+    if (!is_owner && model_type(model, attempt->space, step->asked.resource) != NULL)
+        REQUIRE(model_check_approver(attempt, step->type));
+    if (object == NULL || step->asked.request != object->fact.typed.request_revision)
+        return OUTCOME_VOTE_TOO_LATE;
+    const uint32_t state = model_state_of(model, object);
+    if (step->rule.from >> state & 1)
+        return check_on_pending(attempt, step, object);
+
+    const uint32_t pending = model_pending_state(step->type->definition, state);
+    if (pending == MODEL_NONE || !(step->rule.from >> pending & 1) || model->rules < 4 ||
+        vote == STEP_VOTE_YES)
+        return OUTCOME_VOTE_TOO_LATE;
+    if (is_owner || (object->fact.typed.yes & model_own_votes(attempt, voters_of(model, object))))
+        return OUTCOME_APPLIED;
+    return vote == STEP_VOTE_NO ? OUTCOME_VOTE_TOO_LATE : OUTCOME_VOTE_NO_YES;
+}
+
+enum outcome model_vote(const struct attempt *attempt, const struct model_step *step,
+                        const struct model_object *object, struct model_tally *ret_tally)
+{
+    const struct definition_approvers approvers = definition_approvers(step->type->definition);
+    const uint32_t voter = model_approver(step->type, &attempt->signer);
+    const enum step_vote vote = step->asked.vote;
+    uint32_t n_yes = 0, n_possible = 0;
+
+    REQUIRE(check_vote(attempt, step, object));
+    struct model_tally tally = model_tally(attempt->model, object);
+    tally.yes &= ~model_own_votes(attempt, step->type);
+    if (vote == STEP_VOTE_YES)
+        tally.yes |= UINT64_C(1) << voter;
+    else if (vote != STEP_VOTE_RETRACT && voter != MODEL_NONE)
+        tally.no |= UINT64_C(1) << voter;
+    for (uint32_t i = 0; i < approvers.n_keys; i++) {
+        n_yes += tally.yes >> i & 1;
+        n_possible += !(tally.no >> i & 1) && model_has_vote(attempt->model, step->type, i) &&
+                      !key_eq(&approvers.keys[i], &object->fact.typed.creator) &&
+                      !key_eq(&approvers.keys[i], &object->requester);
+    }
+    tally.decision = vote == STEP_VOTE_CANCEL                       ? "cancelled"
+                     : n_yes >= approvers.need                      ? "approved"
+                     : tally.no != 0 && n_possible < approvers.need ? "denied"
+                                                                    : NULL;
+    *ret_tally = tally;
+    return OUTCOME_APPLIED;
+}
+
+struct span model_list_voters(struct definition_approvers approvers, uint64_t bits)
+{
+    struct key keys[DEFINITION_APPROVERS_MAX];
+    size_t n = 0;
+
+    for (uint32_t i = 0; i < approvers.n_keys; i++)
+        if (bits >> i & 1)
+            keys[n++] = approvers.keys[i];
+    return model_copy(span_of(keys, n * sizeof(*keys)));
+}
+
+void model_record_decision(struct attempt *attempt, const struct model_object *request,
+                           const struct model_tally *tally)
+{
+    const struct definition *definition = model_type_of(attempt->model, request)->definition;
+    const struct definition_approvers approvers = definition_approvers(definition);
+    const bool is_tool =
+        definition_find_step(definition, span_of_text("ToolRequested")) != DEFINITION_UNKNOWN;
+    const union event_payload payload = {
+        .AdjudicationResolved = {.resource = request->fact.name,
+                                 .decision = span_of_text(tally->decision),
+                                 .request = request->fact.typed.request_revision,
+                                 .digest = hash_bytes(request->fact.value),
+                                 .requester = request->requester,
+                                 .need = approvers.need,
+                                 .yes = model_list_voters(approvers, tally->yes),
+                                 .no = model_list_voters(approvers, tally->no)}};
+
+    attempt_derive(attempt, request->space,
+                   strcmp(tally->decision, "expired") == 0 ? EVENT_AdjudicationTimeout
+                   : is_tool                               ? EVENT_ToolDecided
+                                                           : EVENT_AdjudicationResolved,
+                   &payload);
+}
