@@ -1,0 +1,78 @@
+/* Random changes that T0 approves. */
+#include <inttypes.h>
+
+#include "common/pure/event/approval.h"
+#include "common/pure/governance/rules.h"
+#include "tests/oracle/draw/draw.h"
+
+/* Execution does not look at the signatures. */
+static struct span draw_approvals(struct draw *draw)
+{
+    static struct approvals approvals;
+
+    approvals.n = 0;
+    for (uint32_t i = draw_oddity(draw) ? 2 : draw_below(draw, 2); i < 3; i++)
+        approvals.list[approvals.n++].key = key_numbered(FIRST_T0_KEY + i);
+    for (uint32_t i = 0; i < N_VALIDATORS; i++)
+        approvals.list[approvals.n++].key = key_numbered(FIRST_VALIDATOR_KEY + i);
+    return approvals_bytes(&approvals);
+}
+
+static uint64_t draw_expiry(struct draw *draw)
+{
+    const bool is_wrong = draw_oddity(draw);
+
+    return draw->time_ms + (draw_one_in(draw, 2) ? !is_wrong : APPROVAL_LIFE_MAX_MS + is_wrong);
+}
+
+static struct span draw_assignment(struct draw *draw)
+{
+    const struct model_parameters *now = &draw->model->parameters;
+    const enum limit limit = draw_below(draw, LIMITS);
+
+    if (draw_one_in(draw, now->rules_version < rules_known ? 4 : 20))
+        return text_of("rules_version=%u", 1 + draw_below(draw, (uint32_t)rules_known));
+    if (draw_one_in(draw, 4))
+        return text_of("%s=%" PRIu64, limit_info(limit)->name,
+                       now->limits[limit] - 1 + draw_below(draw, 4));
+    if (draw_oddity(draw))
+        return DRAW_TEXT(draw, "reads_open=2", "leases_max=4194305", "colour=1", "clock",
+                         "clock.kernel=1");
+    return DRAW_TEXT(draw, "reads_open=0", "reads_open=1", "clock=resume", "clock=resume",
+                     "clock=resume", "revisions=raise", "clock.team=wall", "clock.team=hlc",
+                     "clock.new=wall");
+}
+
+struct wire_event draw_parameter(struct draw *draw)
+{
+    struct payload_ParameterChanged asked = {.assignment = draw_assignment(draw)};
+
+    asked.number = draw->model->n_parameter_changes + 1 + draw_oddity(draw);
+    asked.expires_at_ms = draw_expiry(draw);
+    asked.approvals = draw_approvals(draw);
+    return draw_encode(draw, EVENT_ParameterChanged,
+                       &(union event_payload){.ParameterChanged = asked});
+}
+
+struct wire_event draw_namespace(struct draw *draw)
+{
+    struct payload_NamespaceRootReplaced asked = {.owner = draw_key(draw)};
+    const bool creates = draw_one_in(draw, 3);
+
+    if (creates)
+        draw->space_name = span_of_text("new");
+    asked.name = draw_oddity(draw) ? span_of_text("team") : draw->space_name;
+    asked.expires_at_ms = draw_expiry(draw);
+    asked.approvals = draw_approvals(draw);
+    if (creates)
+        return draw_encode(
+            draw, EVENT_NamespaceCreated,
+            &(union event_payload){.NamespaceCreated = {asked.name, asked.owner,
+                                                        asked.expires_at_ms, asked.approvals}});
+    asked.capability_id = DRAW_TEXT(draw, "root", "root", "root", "second", "c0");
+    asked.number = draw->model->spaces.at[draw->space].n_root_changes + 1 + draw_oddity(draw);
+    asked.keep_delegations = draw_one_in(draw, 2);
+    asked.release_leases = draw_one_in(draw, 2);
+    return draw_encode(draw, EVENT_NamespaceRootReplaced,
+                       &(union event_payload){.NamespaceRootReplaced = asked});
+}

@@ -1,0 +1,239 @@
+/* Random definitions, consents, steps and votes. */
+#include "common/platform/schema/definition_json.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "common/pure/schema/policy_capability.h"
+#include "common/pure/step/step.h"
+#include "tests/oracle/draw/draw.h"
+#include "tests/support/fake_sig.h"
+
+#define N_VARIANTS 4u
+
+/* With single quotes for double ones. Each also gets a step that creates an object as `open`. */
+static const struct shape {
+    const char *first_step, *states, *steps;
+} shapes[] = {
+    {"x.Made",
+     "'held':{'lapse':{'lease':true,'to':'open'}},'done':{},"
+     "'brief':{'lapse':{'lease':true,'after_ms':2000,'to':'none'}}",
+     "'x.Moved':{'moves':{'open':['held','brief'],'held':['open','done'],'brief':'brief'},'right':'"
+     "job/run'},"
+     "'x.Noted':{'from':['open','held','done'],'store':true,'payload':{'properties':{'n':{}}}},"
+     "'x.Seen':{'from':['open','held']},'x.Logged':{'to':'none'},"
+     "'x.Dropped':{'from':['held','done','late'],'to':'none','by':'creator'}"},
+    {"AdjudicationRequested", "'approved':{'lapse':{'after_ms':9000,'to':'late'}}",
+     "'AdjudicationVote':{'from':'open','to':'approved','approval':{'denied':'late'}},"
+     "'x.Used':{'from':'approved','to':'late','by':'creator'},"
+     "'x.Dropped':{'from':['open','approved'],'to':'none','by':'creator'},"
+     "'x.Asked':{'from':'late','to':'open','right':'job/run'}"},
+    {"ToolRequested", "'second':{'lapse':{'after_ms':20000,'to':'none'}},'approved':{}",
+     "'x.Voted':{'from':'open','to':'second','approval':{'denied':'none'},'payload':{'required':['"
+     "n']}},"
+     "'x.Confirmed':{'from':'second','to':'approved','approval':{'denied':'open'}},"
+     "'x.Seen':{'from':['open','approved']},'x.Used':{'from':'approved','to':'none'}"},
+    {"x.Made", "'approved':{'lapse':{'after_ms':4000,'to':'none'}}",
+     "'x.Voted':{'from':'open','to':'approved','approval':{'denied':'late'}}"},
+};
+
+/* A prefix has only a few definitions in a run, so that consents meet registrations. */
+static struct span make_variant(const struct flavour *flavour, uint32_t family, uint32_t variant)
+{
+    struct rng shared = {flavour->seed + family}, own = {fake_mix(shared.state, variant)};
+    const uint32_t usual = rng_below(&shared, 6) % N_ELEMENTS(shapes);
+    const struct shape *shape = &shapes[rng_chance(&own, 100) ? variant : usual];
+    struct rng *policy = rng_chance(&own, 500) ? &own : &shared;
+    const uint32_t first = rng_below(policy, 2), n_keys = 1 + (1 + rng_below(policy, 7)) % 4;
+    const struct key keys[] = {key_numbered(first), key_numbered(first + 1),
+                               key_numbered(first + 2), key_numbered(first + 3)};
+    const struct definition_options options = {keys, n_keys,
+                                               .need = 1 + rng_below(policy, n_keys / 2 + 1)};
+    const bool is_retired = variant == N_VARIANTS - 1 && rng_chance(&own, 600);
+    const bool has_early_state = rng_chance(&own, 200); /* which renumbers the others */
+    const bool has_union = rng_chance(&shared, 150);
+    const struct span text = text_of(
+        "{'type':'x',%s'states':{%s%s,'open':{'lapse':{'after_ms':%u,'to':'late'}},"
+        "'late':{'lapse':{'after_ms':2000,'to':'none'}}},'steps':{%s%s,'%s':{'to':'open',"
+        "'payload':{%s'properties':{'n':{'type':'integer','maximum':%u}}}}}}",
+        is_retired ? "'retired':true," : "", has_early_state ? "'aside':{}," : "", shape->states,
+        TICK_MS * (4 + rng_below(&own, 80)),
+        has_early_state ? "'x.Aside':{'from':'late','to':'aside'}," : "", shape->steps,
+        shape->first_step, has_union ? "'oneOf':[{'required':['n']},{'required':['m']}]," : "",
+        9 + variant / 2);
+    struct definition *definition = NULL;
+    struct error_detail detail = {""};
+
+    for (char *quote; (quote = strchr((const char *)text.data, '\'')) != NULL;)
+        *quote = '"';
+    if (definition_of_json(json_loads((const char *)text.data, 0, NULL),
+                           shape != shapes ? &options : NULL, &definition, &detail) != APM_OK)
+        puts(detail.text);
+    MUST(definition != NULL);
+    return definition_bytes(definition);
+}
+
+/* Each run has a process of its own, so the variants can be kept. */
+static struct span draw_variant(struct draw *draw, struct span prefix,
+                                const struct model_version *type)
+{
+    static struct span variants[3][N_VARIANTS];
+    const uint32_t family = prefix.size > 2 ? prefix.data[2] % 3u : 0;
+    const uint32_t variant = draw_one_in(draw, 3) ? draw_below(draw, N_VARIANTS)
+                             : type != NULL       ? type->number % N_VARIANTS
+                                                  : 0;
+
+    if (variants[family][variant].size == 0)
+        variants[family][variant] = make_variant(draw->flavour, family, variant);
+    return variants[family][variant];
+}
+
+static struct hash draw_digest(struct draw *draw, const struct model_version *type)
+{
+    if (draw_oddity(draw))
+        PICK(type, draw, versions, hash_span(&it->digest), true);
+    return type != NULL ? type->digest : (struct hash){{0}};
+}
+
+static struct key draw_approver(struct draw *draw, const struct model_version *type)
+{
+    const struct key any = draw_key(draw);
+    const uint32_t choice = draw_below(draw, 12);
+
+    if (type == NULL || definition_approvers(type->definition).n_keys == 0)
+        return any;
+    return definition_approvers(type->definition)
+        .keys[choice % definition_approvers(type->definition).n_keys];
+}
+
+struct wire_event draw_definition(struct draw *draw)
+{
+    struct payload_SchemaDefined asked = {.resource = draw_type_prefix(draw)};
+    const struct model_version *type = model_type(draw->model, draw->space, asked.resource);
+
+    asked.definition = draw_variant(draw, asked.resource, type);
+    asked.definition.size -= draw_oddity(draw);
+    asked.replaces = draw_digest(draw, type);
+    asked.breaking = draw_one_in(draw, 2);
+    asked.proposal = draw_one_in(draw, 6);
+    return draw_encode(draw, draw_one_in(draw, 3) ? EVENT_SchemaRegistered : EVENT_SchemaDefined,
+                       &(union event_payload){.SchemaDefined = asked});
+}
+
+struct wire_event draw_consent(struct draw *draw)
+{
+    struct payload_SchemaApproved asked = {.resource = draw_type_prefix(draw)};
+    const struct model_version *type = model_type(draw->model, draw->space, asked.resource);
+    const struct key approver = draw_approver(draw, type);
+
+    asked.digest = definition_digest(draw_variant(draw, asked.resource, type));
+    asked.replaces = draw_digest(draw, type);
+    draw_sign_as(draw, &approver);
+    return draw_encode(draw, EVENT_SchemaApproved, &(union event_payload){.SchemaApproved = asked});
+}
+
+/* A capability for an approver, as `apm2 approval policy` grants it, or nearly so. */
+struct wire_event draw_seat(struct draw *draw)
+{
+    const struct span prefix = draw_type_prefix(draw);
+    struct payload_CapabilityGranted asked = {
+        .subject = draw_approver(draw, model_type(draw->model, draw->space, prefix)),
+        .rights = {1, {span_of_text(POLICY_APPROVER_RIGHT)}}};
+
+    asked.capability_id =
+        draw_one_in(draw, 2)
+            ? text_of("%s", policy_capability_id(POLICY_APPROVER_ROLE, &asked.subject, prefix).text)
+            : text_of("v%u", draw_below(draw, 8));
+    asked.resource_prefix = draw_one_in(draw, 3) ? DRAW_TEXT(draw, "", "t", "t/") : prefix;
+    asked.ttl_ms = draw_one_in(draw, 3) ? draw_duration(draw) : 0;
+    return draw_encode(draw, EVENT_CapabilityGranted,
+                       &(union event_payload){.CapabilityGranted = asked});
+}
+
+/* ---- steps ---- */
+
+/* Mostly one that starts from the state, and preferably a vote. */
+static uint32_t draw_rule(struct draw *draw, const struct definition *definition, uint32_t from)
+{
+    const bool is_careless = draw_oddity(draw), prefers_vote = !draw_one_in(draw, 3);
+    uint64_t best = 0;
+    uint32_t chosen = 0;
+
+    for (uint32_t i = 0; i < definition_n_steps(definition); i++) {
+        const struct definition_step rule = definition_step(definition, i);
+        const bool starts = (rule.from >> from & 1) != 0;
+        if (prefers_vote && rule.needs_approval && (starts || rule.only_target == from))
+            return i;
+        if ((starts || is_careless) && draw_beats(draw, rule.name, &best))
+            chosen = i;
+    }
+    return chosen;
+}
+
+static void draw_conditions(struct draw *draw, const struct object_fact *now,
+                            struct step_envelope *asked)
+{
+    asked->has_if_revision = draw_one_in(draw, 12);
+    if (asked->has_if_revision)
+        asked->if_revision = now->revision + draw_one_in(draw, 3);
+    if (draw_one_in(draw, 12))
+        asked->if_digest = hash_bytes(draw_one_in(draw, 3) ? NO_NAME : now->value);
+    if (draw_oddity(draw))
+        asked->before_ms = draw->time_ms + draw_below(draw, 2);
+    if (draw_one_in(draw, 12))
+        asked->ttl_ms = draw_duration(draw);
+}
+
+static struct span draw_envelope(struct draw *draw, const struct model_version *type,
+                                 struct step_envelope *asked)
+{
+    static const enum step_vote votes[] = {STEP_VOTE_YES,   STEP_VOTE_YES, STEP_VOTE_YES,
+                                           STEP_VOTE_YES,   STEP_VOTE_NO,  STEP_VOTE_RETRACT,
+                                           STEP_VOTE_CANCEL};
+    const struct definition *definition = type->definition;
+    const struct model_object *object = model_object(draw->model, draw->space, asked->resource);
+    const struct object_fact now =
+        object != NULL ? object->fact : (struct object_fact){.typed.state = span_of_text("none")};
+    const uint32_t from = definition_find_state(definition, now.typed.state),
+                   step = draw_rule(draw, definition, from);
+    const struct definition_step rule = definition_step(definition, step);
+    const struct key approver = draw_approver(draw, type);
+    uint32_t to = draw_below(draw, definition_n_states(definition));
+
+    if (!draw_oddity(draw) && rule.to[from] != 0)
+        while ((rule.to[from] >> to & 1) == 0)
+            to = (to + 1) % (DEFINITION_NONE + 1);
+    if (!draw_one_in(draw, 4) && rule.to[from] != 0)
+        asked->state = definition_state(definition, to).name;
+    draw_sign_as(draw, rule.needs_approval                      ? &approver
+                       : rule.is_creator_only && object != NULL ? &now.typed.creator
+                                                                : NULL);
+    if (draw_oddity(draw) != rule.needs_approval) {
+        asked->vote = votes[draw_below(draw, N_ELEMENTS(votes))];
+        asked->request = now.typed.request_revision + (draw_oddity(draw) || object == NULL);
+    }
+    if (draw_oddity(draw) != (definition_state(definition, to).lapses_with_lease && !rule.stays))
+        draw_lease(draw, &asked->lease, &asked->lease_id);
+    const struct span data = text_of("\x81\xa1n%c", 1 + (int)draw_below(draw, 10));
+    if (draw_oddity(draw) !=
+        definition_check_payload(definition, step, span_of_text("\x81\xa1n\1"), NULL))
+        asked->data = data;
+    if (!draw_oddity(draw) && definition_passes(definition, step) > 1)
+        asked->passes = definition_passes(definition, step);
+    draw_conditions(draw, &now, asked);
+    return rule.name;
+}
+
+struct wire_event draw_step(struct draw *draw)
+{
+    static uint8_t bytes[EVENT_ENCODED_MAX];
+    const struct span prefix = draw_type_prefix(draw);
+    struct step_envelope asked = {.resource = text_of("%s%u", prefix.data, draw_below(draw, 3))};
+    const struct model_version *type = model_type(draw->model, draw->space, asked.resource);
+    struct wire_event event = {.type = span_of_text("x.Made"), .schema = draw_digest(draw, type)};
+
+    if (type != NULL)
+        event.type = draw_envelope(draw, type, &asked);
+    else if (!draw_one_in(draw, 4))
+        return draw_definition(draw);
+    event.payload = span_of(bytes, step_envelope_encode(&asked, bytes, sizeof(bytes)));
+    return event;
+}

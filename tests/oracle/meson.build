@@ -1,0 +1,16 @@
+# The model, random events, and the comparison with authority/. tests/whole uses them too.
+oracle = static_library('oracle',
+  'model/attempt.c', 'model/block.c', 'model/capabilities.c', 'model/describe.c',
+  'model/governance.c', 'model/keys.c', 'model/lease_ends.c', 'model/leases.c', 'model/objects.c',
+  'model/queues.c', 'model/rights.c', 'model/room.c', 'model/rows.c', 'model/seats.c',
+  'model/steps.c', 'model/transactions.c', 'model/types.c', 'model/votes.c',
+  'draw/capabilities.c', 'draw/draw.c', 'draw/governance.c', 'draw/leases.c', 'draw/objects.c',
+  'draw/types.c',
+  'compare.c', 'compare_types.c',
+  override_options: lightly_optimised, c_pch: precompiled,
+  include_directories: root_inc, dependencies: [authority_dep, platform_dep])
+differential = executable('differential',
+  'differential.c', 'play.c', 'questions.c', 'script.c', 'trial.c',
+  link_with: oracle, override_options: lightly_optimised,
+  include_directories: root_inc, dependencies: [authority_dep, platform_dep])
+test('oracle', differential, args: ['--seeds', '500'], suite: 'sim', timeout: 300)

@@ -1,0 +1,122 @@
+#include "common/pure/governance/rules.h"
+#include "tests/oracle/script.h"
+
+#define AMPLE 500u
+#define OPENING_GRANTS 8u
+
+static struct span card_of(uint32_t i)
+{
+    uint8_t bytes[CARD_BYTES_MAX];
+    const uint32_t number = FIRST_VALIDATOR_KEY + i;
+    const struct wire_card card = {.id = text_of("n%u", i),
+                                   .address = text_of("n%u", i),
+                                   .key = key_numbered(number),
+                                   .instance = {{(uint8_t)number}},
+                                   .feed = key_numbered(number + 10),
+                                   .consensus_curve = key_numbered(number + 20),
+                                   .anti_entropy_curve = key_numbered(number + 30),
+                                   .schema_registry_curve = key_numbered(number + 40),
+                                   .consensus_port = 9090,
+                                   .anti_entropy_port = 9091,
+                                   .schema_registry_port = 9095,
+                                   .client_port = 9096};
+
+    return model_copy(span_of(bytes, wire_encode(WIRE_card, &card, bytes, sizeof(bytes))));
+}
+
+/* What is the same for all seeds. */
+static struct authority_genesis founders(void)
+{
+    static struct authority_schema schemas[EVENT_NONE];
+    static struct authority_grant grants[3];
+    static struct span cards[N_VALIDATORS];
+    static struct t0_set t0;
+    static uint32_t n_schemas;
+
+    if (n_schemas == 0) {
+        for (enum event_type type = 0; type < EVENT_NONE; type++)
+            if (event_info(type)->fields != NULL)
+                schemas[n_schemas++] = (struct authority_schema){
+                    span_of_text(event_info(type)->name), {{1, (uint8_t)type}}};
+        for (uint32_t i = 0; i < N_VALIDATORS; i++)
+            cards[i] = card_of(i);
+        grants[0] = (struct authority_grant){text_of("root"), key_numbered(0), text_of("kernel"),
+                                             RIGHTS_ALL};
+        grants[1] =
+            (struct authority_grant){text_of("root"), key_numbered(0), text_of("team"), RIGHTS_ALL};
+        grants[2] = (struct authority_grant){text_of("second"), key_numbered(1), text_of("kernel"),
+                                             RIGHTS_ALL};
+        t0 = (struct t0_set){3,
+                             2,
+                             {key_numbered(FIRST_T0_KEY), key_numbered(FIRST_T0_KEY + 1),
+                              key_numbered(FIRST_T0_KEY + 2)}};
+    }
+    return (struct authority_genesis){.grants = grants,
+                                      .schemas = schemas,
+                                      .n_schemas = n_schemas,
+                                      .cards = cards,
+                                      .n_cards = N_VALIDATORS,
+                                      .t0 = &t0};
+}
+
+static uint32_t draw_limit(struct rng *rng, uint32_t low, uint32_t high)
+{
+    return rng_chance(rng, 200) ? (uint32_t)rng_between(rng, low, high) : AMPLE;
+}
+
+static struct authority_genesis draw_genesis(struct rng *rng)
+{
+    static const uint64_t margins_ms[] = {0, TICK_MS, 1000, 1000, 2000};
+    struct authority_genesis genesis = founders();
+    struct authority_limits *limits = &genesis.limits;
+
+    genesis.n_grants = (uint32_t)rng_between(rng, 1, 4);
+    genesis.n_grants -= genesis.n_grants == 4;
+    genesis.time_ahead_max_ms = margins_ms[rng_below(rng, N_ELEMENTS(margins_ms))];
+    genesis.parameters.reads_open = rng_below(rng, 2);
+    genesis.parameters.rules_version =
+        rng_chance(rng, 150) ? rng_between(rng, 1, (uint32_t)rules_known - 1) : rules_known;
+    limits->leases = draw_limit(rng, 2, 12);
+    limits->capabilities = draw_limit(rng, 4, 10);
+    limits->actors = draw_limit(rng, 8, 32) / 2;
+    limits->objects = draw_limit(rng, 2, 16);
+    limits->object_cells = draw_limit(rng, 4, 40);
+    limits->expiry_heights_max = (uint32_t)rng_between(rng, 2, 10);
+    limits->leases_reserved = limits->capabilities_reserved = limits->actors_reserved = 2 * AMPLE;
+    limits->objects_reserved = limits->object_cells_reserved = 2 * AMPLE;
+    return genesis;
+}
+
+static uint64_t draw_pause_ms(struct rng *rng)
+{
+    static const uint64_t long_ms[] = {40000, 40000, 598000, 7 * 86400000 - 2000};
+
+    if (rng_chance(rng, 8))
+        return long_ms[rng_below(rng, N_ELEMENTS(long_ms))];
+    if (rng_chance(rng, 400))
+        return 0;
+    return TICK_MS * rng_between(rng, 1, rng_chance(rng, 100) ? 20 : 2);
+}
+
+void script_draw(uint64_t seed, struct script *ret_script)
+{
+    struct rng rng = {seed};
+    struct move move = {.time_ms = 1000000000};
+    const uint32_t per_block = (uint32_t)rng_between(&rng, 1, 8);
+
+    ret_script->flavour = flavour_draw(&rng);
+    ret_script->genesis = draw_genesis(&rng);
+    ret_script->n_moves = (uint32_t)rng_between(&rng, MOVES_MAX / 3, MOVES_MAX);
+    for (uint32_t i = 0; i < ret_script->n_moves; i++) {
+        const struct drawn_kind *kind = flavour_draw_kind(&ret_script->flavour, &rng);
+        if (rng_below(&rng, per_block) == 0) {
+            move.block++;
+            move.time_ms += draw_pause_ms(&rng);
+        }
+        move.draw = i < OPENING_GRANTS ? draw_grant : rng_chance(&rng, 30) ? NULL : kind->draw;
+        move.seed = rng_next(&rng);
+        move.n_rounds =
+            move.draw == kind->draw && rng_below(&rng, 4 * kind->crowd + 1) == 0 ? kind->crowd : 0;
+        ret_script->moves[i] = move;
+    }
+}
