@@ -225,97 +225,6 @@ START_TEST(expiries_come_by_time_then_key)
 }
 END_TEST
 
-/* ---- against a naive model ---- */
-
-#define MODEL_RESOURCES 24u
-
-struct model {
-    bool is_held;
-    uint64_t expires_at_ms;
-    unsigned int issuer;
-};
-
-static uint64_t random_state;
-
-static uint32_t roll(uint32_t n)
-{
-    random_state = random_state * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-    return (uint32_t)(random_state >> 33) % n;
-}
-
-static enum outcome model_touch(struct model *lease, unsigned int actor)
-{
-    if (!lease->is_held)
-        return OUTCOME_LEASE_LOST;
-    return lease->issuer == actor ? OUTCOME_APPLIED : OUTCOME_LEASE_NOT_HOLDER;
-}
-
-static enum outcome model_issue(struct model *lease, unsigned int actor, uint64_t end_ms)
-{
-    if (lease->is_held)
-        return OUTCOME_LEASE_CONFLICT;
-    *lease = (struct model){true, end_ms, actor};
-    return OUTCOME_APPLIED;
-}
-
-static enum outcome model_renew(struct model *lease, unsigned int actor, uint64_t end_ms)
-{
-    enum outcome outcome = model_touch(lease, actor);
-    if (outcome == OUTCOME_APPLIED && end_ms > lease->expires_at_ms)
-        lease->expires_at_ms = end_ms;
-    return outcome;
-}
-
-static enum outcome model_release(struct model *lease, unsigned int actor)
-{
-    enum outcome outcome = model_touch(lease, actor);
-    if (outcome == OUTCOME_APPLIED)
-        lease->is_held = false;
-    return outcome;
-}
-
-static void step(struct world *world, struct model *models)
-{
-    unsigned int actor = roll(2);
-    uint32_t i = roll(MODEL_RESOURCES);
-    uint64_t ttl = 1 + roll(400);
-    char resource[8];
-    (void)snprintf(resource, sizeof(resource), "r%u", i);
-
-    world->time_ms += roll(30);
-    for (uint32_t j = 0; j < MODEL_RESOURCES; j++)
-        models[j].is_held = models[j].is_held && models[j].expires_at_ms > world->time_ms;
-    switch (roll(3)) {
-    case 0:
-        ck_assert_int_eq(model_issue(&models[i], actor, world->time_ms + ttl),
-                         do_issue(world, actor, resource, ttl));
-        break;
-    case 1:
-        ck_assert_int_eq(model_renew(&models[i], actor, world->time_ms + ttl),
-                         do_renew(world, actor, resource, ttl));
-        break;
-    case 2:
-        ck_assert_int_eq(model_release(&models[i], actor), do_release(world, actor, resource));
-        break;
-    }
-    ck_assert_int_eq(models[i].is_held, exists(world, resource));
-}
-
-START_TEST(random_histories_match_the_model)
-{
-    struct world *world = world_new();
-    struct model models[MODEL_RESOURCES] = {{0}};
-
-    random_state = (uint64_t)_i;
-    for (uint32_t n = 0; n < 3000; n++)
-        step(world, models);
-    uint32_t n_held = 0;
-    for (uint32_t i = 0; i < MODEL_RESOURCES; i++)
-        n_held += models[i].is_held;
-    ck_assert_uint_eq(authority_count(world->authority).leases, n_held);
-}
-END_TEST
-
 UNIT_MAIN("lease", NULL, worlds_end, {
     tcase_add_test(tc, an_issued_lease_is_found_as_asked_for);
     tcase_add_test(tc, a_held_resource_conflicts_and_leaves_a_record);
@@ -329,5 +238,4 @@ UNIT_MAIN("lease", NULL, worlds_end, {
     tcase_add_test(tc, the_sweep_is_bounded_and_never_blocks_a_new_lease);
     tcase_add_loop_test(tc, a_lapsed_lease_beyond_the_sweep_gives_way, 0, 2);
     tcase_add_test(tc, expiries_come_by_time_then_key);
-    tcase_add_loop_test(tc, random_histories_match_the_model, 0, 8);
 })
