@@ -277,8 +277,12 @@ static void take_outcome(struct apm2_call *call)
     call->receipt = request->receipt;
     request_free(&call->request);
     apm2_objects_free(&approval->objects);
-    if (verb == APM2_APPROVAL_USE || verb == APM2_APPROVAL_WITHDRAW)
-        succeed(call);
+    if (verb != APM2_APPROVAL_USE && verb != APM2_APPROVAL_WITHDRAW)
+        return;
+    if (approval->revision != 0)
+        (void)json_object_set_new(approval->result, "revision",
+                                  json_integer((json_int_t)approval->revision));
+    succeed(call);
 }
 
 /* What a use or a withdrawal leads to is known, so nobody has to wait for another read. */
