@@ -1,144 +1,281 @@
 #include <inttypes.h>
 
-#include "common/pure/event/outcome.h"
 #include "tests/whole/checkers/answers.h"
 #include "tests/whole/run/run.h"
 
 /* Correct clocks differ by less. */
 #define SKEW_MS 500u
 
-struct view view_new(enum subject subject, const char *prefix)
+static const struct {
+    const char *name, *key;
+} subjects[] = {[OF_LEASE] = {"leases", "resource"},
+                [OF_CAPABILITY] = {"capabilities", "id"},
+                [OF_ACTOR] = {"actors", "key"},
+                [OF_OBJECT] = {"objects", "name"},
+                [OF_PROVEN_OBJECT] = {"proven objects", "name"},
+                [OF_APPROVAL] = {"approvals", "id"},
+                [OF_NAMESPACE] = {"namespaces", "name"},
+                [OF_PARAMETERS] = {"parameters", NULL}};
+
+const char *subject_name(enum subject subject)
 {
-    return (struct view){.subject = subject, .prefix = prefix, .rows = json_object()};
+    return subjects[subject].name;
 }
 
-void view_add(struct view *view, const char *name, uint64_t seq, const char *text)
+struct view view_new(struct selection of)
+{
+    return (struct view){.of = of, .rows = json_object()};
+}
+
+void view_add(struct view *view, const char *name, json_t *row)
 {
     if (json_object_get(view->rows, name) != NULL)
         violation("linearizable", "a list has %s twice", name);
-    (void)json_object_set_new(view->rows, name, json_pack("[I, s]", (json_int_t)seq, text));
+    (void)json_object_set_new(view->rows, name, row);
 }
 
-struct view view_of_leases(const char *prefix, const json_t *answer)
+static struct span text_or_none(const char *text)
 {
-    const json_t *list = json_object_get(answer, "leases");
-    struct view view = view_new(OF_LEASE, prefix);
+    return text != NULL ? span_of_text(text) : NO_NAME;
+}
 
-    if (!json_is_array(list))
-        violation("true answers", "an answer about leases has no list");
+static struct object_fact fact_of(const struct apm2_object *object)
+{
+    struct object_fact fact = {.revision = object->revision,
+                               .created = object->created_revision,
+                               .n_changes = object->n_changes,
+                               .omits_value = object->value == NULL,
+                               .value = span_of(object->value, object->value_size),
+                               .lease = text_or_none(object->lease),
+                               .typed = {.type = text_or_none(object->type),
+                                         .state = text_or_none(object->state),
+                                         .lapses_ms = object->lapses_ms,
+                                         .request_revision = object->request_revision,
+                                         .yes = object->yes_votes,
+                                         .no = object->no_votes,
+                                         .votes_version = object->votes_version}};
+
+    memcpy(&fact.lease_id, object->lease_id, sizeof(fact.lease_id));
+    memcpy(&fact.typed.creator, object->creator, sizeof(fact.typed.creator));
+    return fact;
+}
+
+void view_add_object(struct view *view, const struct apm2_object *object)
+{
+    const struct object_fact fact = fact_of(object);
+
+    view_add(view, object->name, object_row(&fact));
+}
+
+struct view view_of_answer(struct selection of, const json_t *answer)
+{
+    json_t *list = json_object_get(answer, subject_name(of.subject));
+    struct view view = view_new(of);
+
+    if (of.subject == OF_PARAMETERS)
+        view_add(&view, "", json_incref(list));
+    else if (!json_is_array(list))
+        violation("true answers", "an answer about %s has no list", subject_name(of.subject));
     for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *row = json_array_get(list, i);
-        view_add(&view, text_at(row, "resource"), number_at(row, "token"), text_at(row, "holder"));
+        json_t *row = json_array_get(list, i);
+        view_add(&view, text_at(row, subjects[of.subject].key), json_incref(row));
     }
     return view;
 }
 
-/* A read leaves out a lease that is revoked or has run out, even before the record of its end. */
-static bool is_shown_rightly(const struct view *view, const struct past_change *change,
-                             const json_t *row, uint64_t height)
+/* ---- comparing a view with one state ---- */
+
+/* Answers leave out some members that are empty. */
+static bool is_empty(const json_t *value)
 {
-    if (change->revoked_height != 0 && change->revoked_height <= height)
-        return row == NULL;
-    /* A node that is behind does not know of the renewal. */
-    if (row == NULL && view->is_stale && height < change->renewed_height)
-        return true;
-    if (row == NULL)
-        return change->text == NULL || (change->sure_until_ms < true_wall_ms() + SKEW_MS &&
-                                        (view->is_stale || change->promised_until_us < true_us));
-    return change->text != NULL &&
-           (uint64_t)json_integer_value(json_array_get(row, 0)) == change->seq &&
-           strcmp(json_string_value(json_array_get(row, 1)), change->text) == 0;
+    return value == NULL || json_is_null(value) ||
+           (json_is_integer(value) && json_integer_value(value) == 0) ||
+           (json_is_string(value) && json_string_length(value) == 0);
 }
 
-/* Returns the name at which the view differs from the state, or NULL. */
-static const char *difference_at(const struct view *view, uint64_t height)
+static bool may_have_passed(uint64_t time_ms)
 {
-    json_t *seen = json_object();
-    const char *name = NULL;
-    size_t n_shown = 0;
+    return time_ms > 0 && time_ms < true_wall_ms() + SKEW_MS;
+}
 
-    for (uint64_t i = history.n_changes; i-- > 0 && name == NULL;) {
-        const struct past_change *change = &history.changes[i];
-        if (change->height > height || change->subject != view->subject ||
-            !has_prefix(change->name, view->prefix) || json_object_get(seen, change->name) != NULL)
-            continue;
-        const json_t *row = json_object_get(view->rows, change->name);
-        (void)json_object_set_new(seen, change->name, json_null());
-        n_shown += row != NULL;
-        name = is_shown_rightly(view, change, row, height) ? NULL : change->name;
-    }
-    json_decref(seen);
-    return name == NULL && n_shown != json_object_size(view->rows) ? "an unknown name" : name;
+/* A read leaves out a lease that has run out, even before a block has ended it. */
+static bool may_be_missing(const struct view *view, const json_t *due)
+{
+    return view->of.subject == OF_LEASE &&
+           may_have_passed(number_at(json_object_get(due, "details"), "over_ms")) &&
+           (view->is_stale ||
+            history_grant(view->of.space, number_at(due, "token"))->promised_until_us < true_us);
+}
+
+/* A lease's end may be that of a later block. A liar can make it earlier, but never later. */
+static bool has_true_end(const struct view *view, const char *name, const json_t *shown,
+                         const json_t *due)
+{
+    const struct model_lease *now =
+        model_lease(history_model(), view->of.space, span_of_text(name));
+    const uint64_t expires_ms = number_at(shown, "expires_ms");
+
+    return (run.has_liars ||
+            expires_ms >= number_at(json_object_get(due, "details"), "expires_ms")) &&
+           (now == NULL || now->token != number_at(due, "token") || expires_ms <= now->expires_ms);
+}
+
+static bool is_same_member(const struct view *view, const char *member, const json_t *shown,
+                           const json_t *due)
+{
+    const json_t *a = json_object_get(shown, member), *b = json_object_get(due, member);
+
+    if (view->members != NULL && !is_among(member, view->members))
+        return true;
+    if (strcmp(member, "details") == 0)
+        return has_true_end(view, text_at(due, "resource"), shown, due);
+    if (json_equal(a, b) || (is_empty(a) && is_empty(b)))
+        return true;
+    /* A capability is shown as expired even before a block has ended it. */
+    return view->of.subject == OF_CAPABILITY && strcmp(member, "state") == 0 &&
+           strcmp(text_at(shown, member), "expired") == 0 &&
+           strcmp(text_at(due, member), "live") == 0 &&
+           may_have_passed(number_at(due, "expires_ms"));
+}
+
+static bool is_same_row(const struct view *view, const json_t *shown, json_t *due)
+{
+    for (void *at = json_object_iter(due); at != NULL && shown != NULL;
+         at = json_object_iter_next(due, at))
+        if (!is_same_member(view, json_object_iter_key(at), shown, due))
+            return false;
+    return shown != NULL || may_be_missing(view, due);
+}
+
+/* The name of a row in which the two differ, or NULL. */
+static const char *find_difference(const struct view *view, json_t *due)
+{
+    for (void *at = json_object_iter(view->rows); at != NULL;
+         at = json_object_iter_next(view->rows, at))
+        if (json_object_get(due, json_object_iter_key(at)) == NULL)
+            return json_object_iter_key(at);
+    for (void *at = json_object_iter(due); at != NULL; at = json_object_iter_next(due, at))
+        if (!is_same_row(view, json_object_get(view->rows, json_object_iter_key(at)),
+                         json_object_iter_value(at)))
+            return json_object_iter_key(at);
+    return NULL;
+}
+
+static const char *show_row(const json_t *rows, const char *name)
+{
+    return json_object_get(rows, name) != NULL
+               ? json_dumps(json_object_get(rows, name), JSON_COMPACT)
+               : "absent";
 }
 
 void check_view(struct view *view, uint64_t first_height, uint64_t last_height)
 {
-    trace_count("checked", view->subject == OF_LEASE ? "reads of leases" : "reads of objects");
-    for (uint64_t height = first_height; height <= least(last_height, history.height); height++) {
-        if (difference_at(view, height) != NULL)
-            continue;
-        json_decref(view->rows);
-        return;
+    trace_count("checked reads of", subject_name(view->of.subject));
+    if (first_height > last_height || last_height > history.height)
+        violation("linearizable",
+                  "a read shows block %" PRIu64 ", which is not from %" PRIu64 " to %" PRIu64,
+                  last_height, first_height, history.height);
+    for (uint64_t height = first_height;; height++) {
+        json_t *due = expected_rows(history.blocks[height].model, &view->of);
+        const char *name = find_difference(view, due);
+        if (name != NULL && height == last_height)
+            violation("linearizable",
+                      "a read of %s fits no block from %" PRIu64 " to %" PRIu64
+                      ": %.80s is %.600s, and in the model %.600s",
+                      subject_name(view->of.subject), first_height, last_height, name,
+                      show_row(view->rows, name), show_row(due, name));
+        json_decref(due);
+        if (name == NULL)
+            break;
     }
-    const char *name = difference_at(view, first_height);
-    violation("linearizable",
-              "a read of \"%s\" fits no block from %" PRIu64 " to %" PRIu64 ", as for %s: %.300s",
-              view->prefix, first_height, last_height, name != NULL ? name : "its height",
-              json_dumps(view->rows, JSON_COMPACT));
+    json_decref(view->rows);
 }
 
 void check_view_at(struct view *view, uint64_t first_height, uint64_t n_records)
 {
-    uint64_t height = first_height;
+    uint64_t from = first_height;
 
-    while (height < history.height && history.blocks[height].n_records < n_records)
-        height++;
-    if (history.blocks[height].n_records != n_records)
+    while (from < history.height && history_count_records(view->of.space, from) < n_records)
+        from++;
+    if (history_count_records(view->of.space, from) != n_records)
         violation("linearizable", "no block from %" PRIu64 " on ends at revision %" PRIu64,
                   first_height, n_records);
-    check_view(view, height, height);
+    uint64_t to = from;
+    while (to < history.height && history_count_records(view->of.space, to + 1) == n_records)
+        to++;
+    check_view(view, from, to);
 }
 
-void check_record(uint64_t seq, const char *json)
+/* ---- records and changes ---- */
+
+void check_record(uint32_t space, uint64_t seq, const char *json)
 {
-    const struct past_record *record = &history.records[least(seq, history.n_records)];
+    const struct past_record *record = &history.of[space].records[least(seq, HISTORY_MAX - 1)];
     json_t *told = json_loads(json, 0, NULL);
 
     trace_count("checked", "records");
-    if (seq >= history.n_records || number_at(told, "seq") != seq ||
+    if (record->is == NULL || number_at(told, "seq") != seq ||
         number_at(told, "height") != record->height ||
-        strcmp(text_at(told, "outcome"), outcome_name(record->code)) != 0 ||
-        (record->type != EVENT_NONE &&
-         strcmp(text_at(told, "type"), event_info(record->type)->name) != 0) ||
+        strcmp(text_at(told, "outcome"), outcome_name((uint8_t)record->is->outcome)) != 0 ||
+        !span_eq(span_of_text(text_at(told, "type")), record->is->type) ||
         strstr(json, "impostor") != NULL)
         violation("true answers", "record %" PRIu64 " is not %.400s", seq, json);
     json_decref(told);
 }
 
+bool is_same_change(const struct past_change *change, const struct apm2_item *item)
+{
+    static const enum apm2_item_kind kinds[] = {
+        [LEASE_IS_GRANTED] = APM2_ITEM_GRANTED,  [LEASE_IS_RELEASED] = APM2_ITEM_RELEASED,
+        [LEASE_IS_EXPIRED] = APM2_ITEM_EXPIRED,  [OBJECT_IS_PUT] = APM2_ITEM_PUT,
+        [OBJECT_IS_DELETED] = APM2_ITEM_DELETED, [OBJECT_IS_EXPIRED] = APM2_ITEM_EXPIRED};
+    const struct model_change *due = change->is;
+
+    if (item->kind != kinds[due->kind] || strcmp(change->name, item->resource) != 0)
+        return false;
+    if (due->kind == LEASE_IS_GRANTED)
+        return item->token == due->lease.token &&
+               span_eq(span_of_text(item->holder), due->lease.holder);
+    if (due->kind != OBJECT_IS_PUT)
+        return item->revision == due->object.revision;
+    struct object_fact fact = fact_of(item->object);
+    if (hash_is_zero(&fact.lease_id)) /* a watch tells it only if the writer has named it */
+        fact.lease_id = due->object.lease_id;
+    json_t *shown = object_row(&fact), *expected = object_row(&due->object);
+    const bool is_same = json_equal(shown, expected);
+    json_decref(shown);
+    json_decref(expected);
+    return is_same;
+}
+
+/* ---- grants ---- */
+
 /* A token is the number of its grant's record, so the ledger's tokens grow. */
 struct past_change *check_grant(const char *resource, const char *holder, uint64_t token,
                                 uint64_t n_records)
 {
+    struct past_change *grant = history_grant(KERNEL, token);
+
     trace_count("checked", "grants");
     if (token < n_records)
         violation("growing tokens", "%s gets the old token %" PRIu64, holder, token);
-    for (uint64_t i = history.n_changes; i-- > 0;) {
-        struct past_change *grant = &history.changes[i];
-        if (grant->seq == token && grant->kind == APM2_ITEM_GRANTED &&
-            strcmp(grant->name, resource) == 0 && strcmp(grant->text, holder) == 0)
-            return grant;
-    }
-    violation("growing tokens", "record %" PRIu64 " does not grant %s to %s", token, resource,
-              holder);
+    if (grant == NULL || strcmp(grant->name, resource) != 0 ||
+        !span_eq(grant->is->lease.holder, span_of_text(holder)))
+        violation("growing tokens", "record %" PRIu64 " does not grant %s to %s", token, resource,
+                  holder);
+    return grant;
 }
 
 void check_promise(struct past_change *grant, uint64_t until_us)
 {
+    const struct past_space *kernel = &history.of[KERNEL];
+
     grant->promised_until_us = most(grant->promised_until_us, until_us);
-    for (const struct past_change *later = grant + 1; later < history.changes + history.n_changes;
+    for (const struct past_change *later = grant + 1; later < kernel->changes + kernel->n_changes;
          later++)
-        if (later->kind == APM2_ITEM_GRANTED && later->executed_us < until_us &&
+        if (later->is->kind == LEASE_IS_GRANTED && later->executed_us < until_us &&
             strcmp(later->name, grant->name) == 0)
-            violation("one holder", "%s believes that it holds %s, which %s has got", grant->text,
-                      grant->name, later->text);
+            violation("one holder", "%.*s believes that it holds %s, which %.*s has got",
+                      SPAN_ARGS(grant->is->lease.holder), grant->name,
+                      SPAN_ARGS(later->is->lease.holder));
 }

@@ -1,26 +1,29 @@
 /*
- * answers - what clients are told, compared with the history.
+ * answers - what clients are told, compared with the history of the model.
  */
 #ifndef APM2_WHOLE_ANSWERS_H
 #define APM2_WHOLE_ANSWERS_H
 
-#include <jansson.h>
-
+#include "services/libapm2/apm2_objects.h"
+#include "tests/whole/checkers/expected.h"
 #include "tests/whole/checkers/history.h"
 
-/* An answer about all leases or objects whose names begin with `prefix`. No name of a workload is
- * the beginning of another one. */
+/* An answer about all rows of a selection. */
 struct view {
-    enum subject subject;
-    const char *prefix;
-    bool is_stale; /* it may not know of renewals */
-    json_t *rows;  /* by name: [the record's number, the holder or value] */
+    struct selection of;
+    const char *members; /* with blanks between them; NULL: the answer has all facts */
+    bool is_stale;       /* it may not know of renewals */
+    json_t *rows;        /* by name */
 };
 
-struct view view_new(enum subject subject, const char *prefix);
-void view_add(struct view *view, const char *name, uint64_t seq, const char *text);
-/* From the answer to the question "leases". */
-struct view view_of_leases(const char *prefix, const json_t *answer);
+struct view view_new(struct selection of);
+/* Takes over the row. */
+void view_add(struct view *view, const char *name, json_t *row);
+void view_add_object(struct view *view, const struct apm2_object *object);
+/* From the list in an answer, such as that to the question "leases". */
+struct view view_of_answer(struct selection of, const json_t *answer);
+/* The name of that question, and of its list. */
+const char *subject_name(enum subject subject);
 
 /* The view has to be the state after one of these blocks. It is released. A linearizable read may
  * show the newest block that was executed anywhere when it began, or any later one. */
@@ -28,9 +31,10 @@ void check_view(struct view *view, uint64_t first_height, uint64_t last_height);
 /* The same for an answer that claims to be the state after `n_records`. */
 void check_view_at(struct view *view, uint64_t first_height, uint64_t n_records);
 
-void check_record(uint64_t seq, const char *json);
+void check_record(uint32_t space, uint64_t seq, const char *json);
+bool is_same_change(const struct past_change *change, const struct apm2_item *item);
 
-/* A client has got this lease by a call that began when the ledger had `n_records`. */
+/* A client has got this lease by a call that began when `kernel` had `n_records`. */
 struct past_change *check_grant(const char *resource, const char *holder, uint64_t token,
                                 uint64_t n_records);
 /* Its holder is told that nobody else gets it before this time. */

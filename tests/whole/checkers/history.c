@@ -1,14 +1,11 @@
 #include <inttypes.h>
 #include <jansson.h>
 
-#include "common/platform/os/log.h"
+#include "common/platform/keys/kernel_schema.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/cert/cert.h"
-#include "common/pure/event/lease_id.h"
-#include "common/pure/event/outcome.h"
-#include "common/pure/ledger/records.h"
-#include "common/pure/object/object_edit.h"
 #include "services/consensus/replica/replica.h"
+#include "tests/oracle/compare.h"
 #include "tests/whole/checkers/history.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
@@ -17,53 +14,66 @@
 
 struct history history;
 
-static json_t *revisions;    /* by value */
-static json_t *capabilities; /* their ids, by key in hex */
+static json_t *revisions; /* by value */
 static struct replica_block running[HOSTS_MAX];
-/* The record after a grant may end the lease that this grant has replaced. */
-static bool is_end_owed;
 
-struct past_change *history_at(enum subject subject, const char *name, uint64_t height)
+void history_begin(void)
 {
-    for (uint64_t i = history.n_changes; i-- > 0;) {
-        struct past_change *change = &history.changes[i];
-        if (change->height <= height && change->subject == subject &&
-            strcmp(change->name, name) == 0)
-            return change->text != NULL ? change : NULL;
+    static struct hash schemas[EVENT_NONE + 1];
+    const struct genesis *genesis = run.genesis;
+    const struct genesis_parameters *given = &genesis->parameters;
+    struct model_root *roots = mem_new(genesis->n_actors, sizeof(*roots));
+    const struct model_parameters parameters = {
+        .rules_version = run.rules,
+        .reads_open = given->reads_open,
+        .time_ahead_max_ms = given->time_ahead_max_ms,
+        .expiry_heights_max = given->bundle_expiry_heights_max,
+        .limits = {given->leases_max, given->capabilities_max, given->actors_max, 65536, 262144},
+        .t0_keys = span_of(genesis->t0, genesis->n_t0 * sizeof(struct key)),
+        .t0_threshold = genesis->t0_threshold,
+        .schemas = schemas};
+
+    for (uint32_t i = 0; i < n_kernel_schemas; i++)
+        MUST(kernel_schema_digest(kernel_schemas[i].text,
+                                  &schemas[event_type_of(span_of_text(kernel_schemas[i].type))]) ==
+             APM_OK);
+    for (uint32_t i = 0; i < genesis->n_actors; i++) {
+        const struct genesis_actor *actor = &genesis->actors[i];
+        roots[i] = (struct model_root){span_of_text(actor->space), span_of_text(actor->capability),
+                                       rights_text(&actor->allowed), actor->key};
+    }
+    history.blocks[0].model = model_new(&parameters, roots, genesis->n_actors);
+    free(roots);
+}
+
+struct past_change *history_grant(uint32_t space, uint64_t token)
+{
+    for (uint64_t i = history.of[space].n_changes; i-- > 0;) {
+        struct past_change *change = &history.of[space].changes[i];
+        if (change->is->kind == LEASE_IS_GRANTED && change->is->lease.token == token)
+            return change;
     }
     return NULL;
 }
 
-static char *copy_text(struct span text)
+const struct past_record *history_bundle(uint32_t space, const struct hash *id,
+                                         uint8_t ret_codes[BUNDLE_EVENTS_MAX], uint32_t *ret_n)
 {
-    return mem_printf("%.*s", (int)text.size, (const char *)text.data);
+    const struct past_record *first = NULL;
+
+    *ret_n = 0;
+    for (uint64_t i = 0; i < history.of[space].n_records; i++) {
+        const struct past_record *record = &history.of[space].records[i];
+        if (!hash_eq(&record->is->bundle, id))
+            continue;
+        first = first != NULL ? first : record;
+        if (record->height == first->height)
+            ret_codes[(*ret_n)++] = (uint8_t)record->is->outcome;
+    }
+    return first;
 }
 
-static struct past_change *present(enum subject subject, struct span name)
-{
-    return history_at(subject, phrase("%.*s", (int)name.size, (const char *)name.data).text,
-                      history.height);
-}
-
-static struct past_change *add_change(enum subject subject, enum apm2_item_kind kind,
-                                      struct span name, const struct span *text)
-{
-    MUST(history.n_changes < HISTORY_MAX);
-    struct past_change *change = &history.changes[history.n_changes++];
-
-    *change = (struct past_change){.subject = subject,
-                                   .kind = kind,
-                                   .seq = history.n_records,
-                                   .height = history.height,
-                                   .executed_us = true_us,
-                                   .name = copy_text(name),
-                                   .text = text != NULL ? copy_text(*text) : NULL};
-    trace("  record %" PRIu64 ": %s = %.30s", change->seq, change->name,
-          text != NULL ? change->text : "(none)");
-    return change;
-}
-
-/* ---- objects ---- */
+/* ---- what clients were told ---- */
 
 uint64_t history_revision_of(const char *value)
 {
@@ -90,213 +100,80 @@ void history_forbid(const char *value)
     settle_write(value, FORBIDDEN);
 }
 
-static void follow_edits(const struct record *record, struct span bytes)
+static void check_promises(const struct past_space *space, const struct past_change *change)
 {
-    struct object_edits edits;
-    bool do_all_hold = true, has_range = false;
-
-    object_edits_reopen(bytes, &edits);
-    for (const struct object_edit *edit = edits.list; edit < edits.list + edits.n; edit++) {
-        const struct past_change *now = present(OF_OBJECT, edit->name);
-        if (edit->action == OBJECT_EXPECT_RANGE)
-            has_range = true;
-        else if (edit->has_if_revision && edit->if_revision != (now != NULL ? now->seq + 1 : 0))
-            do_all_hold = false;
-    }
-    if (record->code == OUTCOME_APPLIED ? !do_all_hold : do_all_hold && !has_range)
-        violation("linearizable", "record %" PRIu64 " misjudges its conditions", history.n_records);
-    for (uint32_t i = 0; i < edits.n && record->code == OUTCOME_APPLIED; i++) {
-        const struct object_edit *edit = &edits.list[i];
-        if (edit->action == OBJECT_DELETE && present(OF_OBJECT, edit->name) != NULL)
-            (void)add_change(OF_OBJECT, APM2_ITEM_DELETED, edit->name, NULL);
-        if (edit->action != OBJECT_PUT)
-            continue;
-        struct past_change *put = add_change(OF_OBJECT, APM2_ITEM_PUT, edit->name, &edit->value);
-        put->sure_until_ms = NEVER;
-        settle_write(put->text, (json_int_t)put->seq + 1);
-    }
-}
-
-static void follow_removal(struct span names)
-{
-    char *text = copy_text(names), *rest = text;
-
-    while (rest != NULL) {
-        const char *name = strsep(&rest, " ");
-        if (present(OF_OBJECT, log_text(name)) == NULL)
-            violation("linearizable", "%s is deleted, but does not exist", name);
-        (void)add_change(OF_OBJECT, APM2_ITEM_DELETED, log_text(name), NULL);
-    }
-    free(text);
-}
-
-/* ---- capabilities: a tenant has one, and its delegates take no leases ---- */
-
-static const char *capability_of(const struct key *key)
-{
-    return json_string_value(json_object_get(capabilities, hex_of(key, sizeof(*key)).text));
-}
-
-static void give_capability(const struct key *key, struct span id)
-{
-    if (capabilities == NULL)
-        capabilities = json_object();
-    MUST(capability_of(key) == NULL);
-    (void)json_object_set_new(capabilities, hex_of(key, sizeof(*key)).text,
-                              json_stringn((const char *)id.data, id.size));
-}
-
-static void follow_rotation(const struct record *record, const struct payload_KeyRotated *rotated)
-{
-    const char *id = capability_of(&record->bundle->body.actor);
-
-    if (id != NULL)
-        give_capability(&rotated->new_key, log_text(id));
-}
-
-/* The leases end with this record. Their own records may follow in later blocks. */
-static void follow_revocation(const struct payload_CapabilityRevoked *revoked)
-{
-    for (uint64_t i = 0; i < history.n_changes && revoked->release_leases != 0; i++) {
-        struct past_change *grant = &history.changes[i];
-        if (grant->capability == NULL || grant->revoked_height != 0 ||
-            !span_eq(log_text(grant->capability), revoked->capability_id))
-            continue;
-        grant->revoked_height = history.height;
-        trace("  record %" PRIu64 ": %s is revoked", history.n_records, grant->name);
-    }
-}
-
-/* ---- leases ---- */
-
-static void follow_grant(const struct record *record, const struct payload_LeaseIssued *issued,
-                         uint64_t time_ms)
-{
-    is_end_owed = present(OF_LEASE, issued->resource) != NULL;
-    struct past_change *grant =
-        add_change(OF_LEASE, APM2_ITEM_GRANTED, issued->resource, &issued->holder);
-
-    if (record->bundle != NULL) {
-        grant->grant = lease_id(&record->bundle->id, record->position);
-        grant->capability = capability_of(&record->bundle->body.actor);
-    }
-    if (record->bundle != NULL && hash_is_zero(&issued->session))
-        grant->sure_until_ms = time_ms + issued->ttl_ms;
-    for (const struct past_change *old = history.changes; old < grant; old++)
-        if (old->promised_until_us > true_us && strcmp(old->name, grant->name) == 0)
-            violation("one holder", "%s gets %s while %s still has %" PRIu64 " ms left",
-                      grant->text, grant->name, old->text, (old->promised_until_us - true_us) / MS);
-}
-
-/* Without grace, a block ends a lease well within this time after its TTL. */
-#define HAND_OVER_MS 3000u
-
-static void follow_grace(const struct payload_LeaseRenewedWithGrace *renewed, uint64_t time_ms)
-{
-    struct past_change *held = present(OF_LEASE, renewed->resource);
-
-    if (held == NULL || !hash_eq(&held->grant, &renewed->lease_id))
-        violation("one holder", "record %" PRIu64 " renews a lease that has ended",
-                  history.n_records);
-    if (time_ms > held->sure_until_ms + HAND_OVER_MS)
-        trace_count("checked", "renewals during grace");
-    held->sure_until_ms = time_ms + renewed->ttl_ms;
-    held->renewed_height = history.height;
-}
-
-static void follow_expiry(const struct payload_LeaseExpired *expired)
-{
-    const struct past_change *held = present(OF_LEASE, expired->resource);
-    struct past_change *end = add_change(OF_LEASE, APM2_ITEM_EXPIRED, expired->resource, NULL);
-
-    if (held != NULL && held->promised_until_us > true_us)
-        violation("one holder", "%s expires while %s still has %" PRIu64 " ms left", held->name,
-                  held->text, (held->promised_until_us - true_us) / MS);
-
-    if (!is_end_owed || strcmp(end[-1].name, end->name) != 0 ||
-        hash_eq(&end[-1].grant, &expired->lease_id))
-        return;
-    const struct past_change grant = end[-1];
-    end[-1] = *end;
-    *end = grant;
-    is_end_owed = false;
-}
-
-static void expect_one_holder(void)
-{
-    if (is_end_owed)
-        violation("one holder", "block %" PRIu64 " grants a lease that is held", history.height);
+    for (const struct past_change *old = space->changes; old < change; old++)
+        if (old->promised_until_us > true_us && strcmp(old->name, change->name) == 0)
+            violation("one holder", "%s %s while %.*s still has %" PRIu64 " ms left", change->name,
+                      change->is->kind == LEASE_IS_GRANTED ? "is granted" : "expires",
+                      SPAN_ARGS(old->is->lease.holder), (old->promised_until_us - true_us) / MS);
 }
 
 /* ---- blocks ---- */
 
-static void follow_record(const struct record *record, uint64_t time_ms)
+static void add_change(const struct model_change *change)
 {
-    struct wire_event event;
-    union event_payload payload;
+    static const char *const verbs[] = {"granted", "released", "expired",
+                                        "put",     "deleted",  "expired"};
+    struct past_space *space = &history.of[change->space];
+    struct past_change *past = &space->changes[space->n_changes++];
+    const struct span name =
+        change->kind < OBJECT_IS_PUT ? change->lease.resource : change->object.name;
 
-    MUST(wire_decode_as(WIRE_event, record->event, &event) == WIRE_OK &&
-         history.n_records < HISTORY_MAX);
-    const enum event_type type = event_type_of(event.type);
-    trace_count("outcome", outcome_name(record->code));
-    history.n_applied[type] += record->code == OUTCOME_APPLIED;
-    if (!span_eq(record->space, log_text(NAMESPACE_KERNEL)))
-        return;
-    if (type != EVENT_LeaseExpired)
-        expect_one_holder();
-    if (type != EVENT_NONE && event_info(type)->fields != NULL &&
-        (record->code == OUTCOME_APPLIED || record->code == OUTCOME_REVISION_MISMATCH)) {
-        MUST(event_payload_decode(type, event.payload, &payload).verdict == PAYLOAD_OK);
-        if (type == EVENT_ObjectsChanged)
-            follow_edits(record, payload.ObjectsChanged.changes);
-        else if (type == EVENT_ObjectsTransacted)
-            follow_edits(record, payload.ObjectsTransacted.changes);
-        else if (type == EVENT_ObjectsRemoved)
-            follow_removal(payload.ObjectsRemoved.names);
-        else if (type == EVENT_ObjectExpired)
-            (void)add_change(OF_OBJECT, APM2_ITEM_EXPIRED, payload.ObjectExpired.name, NULL);
-        else if (type == EVENT_LeaseIssued)
-            follow_grant(record, &payload.LeaseIssued, time_ms);
-        else if (type == EVENT_LeaseRenewedWithGrace)
-            follow_grace(&payload.LeaseRenewedWithGrace, time_ms);
-        else if (type == EVENT_LeaseReleased)
-            (void)add_change(OF_LEASE, APM2_ITEM_RELEASED, payload.LeaseReleased.resource, NULL);
-        else if (type == EVENT_LeaseExpired)
-            follow_expiry(&payload.LeaseExpired);
-        else if (type == EVENT_CapabilityGranted)
-            give_capability(&payload.CapabilityGranted.subject,
-                            payload.CapabilityGranted.capability_id);
-        else if (type == EVENT_KeyRotated)
-            follow_rotation(record, &payload.KeyRotated);
-        else if (type == EVENT_CapabilityRevoked)
-            follow_revocation(&payload.CapabilityRevoked);
+    MUST(space->n_changes < HISTORY_MAX);
+    *past = (struct past_change){change, (const char *)model_copy(name).data, true_us, 0};
+    trace("  record %" PRIu64 ": %.60s is %s %.*s", change->seq, past->name, verbs[change->kind],
+          SPAN_ARGS(change->lease.holder));
+    if (change->kind == LEASE_IS_GRANTED || change->kind == LEASE_IS_EXPIRED)
+        check_promises(space, past);
+    if (change->kind == OBJECT_IS_PUT && has_prefix(past->name, PLAIN_PREFIX)) {
+        char *value = mem_printf("%.*s", SPAN_ARGS(change->object.value));
+        settle_write(value, (json_int_t)change->object.revision);
+        free(value);
     }
-    history.records[history.n_records++] =
-        (struct past_record){history.height, type, record->code,
-                             record->bundle != NULL ? record->bundle->id : (struct hash){{0}}};
+}
+
+static void add_block(const struct replica *replica, const struct replica_block *block,
+                      const struct executed *executed)
+{
+    const struct wire_header *header = replica_header(replica);
+    const struct model_block result = {header,
+                                       block->bundles,
+                                       block->n_bundles,
+                                       executed->outcomes,
+                                       executed->revisions,
+                                       compare_state,
+                                       replica_authority(replica)};
+    const char *difference = NULL;
+
+    trace("block %" PRIu64 " has %u bundles", header->height, block->n_bundles);
+    const struct model *model = model_apply(history_model(), &result, &difference);
+    if (model == NULL)
+        violation("right results", "block %" PRIu64 ": %s", header->height, difference);
+    history.blocks[++history.height] =
+        (struct past_block){header_id(header), executed->state_root, header->time_ms, model};
+    history.lead_ms = most(true_wall_ms() + history.lead_ms, header->time_ms) - true_wall_ms();
+    EACH (record, model->records) {
+        MUST(record->space < SPACES_MAX && record->seq < HISTORY_MAX);
+        trace_count("outcome", outcome_name((uint8_t)record->outcome));
+        history.n_applied[event_type_of(record->type)] += record->outcome == OUTCOME_APPLIED;
+        history.of[record->space].records[history.of[record->space].n_records++] =
+            (struct past_record){history.height, record};
+    }
+    EACH (change, model->changes)
+        add_change(change);
 }
 
 static void note_block(const struct replica *replica, const struct replica_block *block,
                        const struct executed *executed)
 {
     const struct wire_header *header = replica_header(replica);
-    const struct ledger_block content = {header->height, block->bundles, block->n_bundles};
     const struct hash id = header_id(header);
-    struct records records;
-    struct record record;
 
     MUST(header->height <= history.height + 1 && header->height < HISTORY_MAX);
-    struct past_block *past = &history.blocks[header->height];
-    if (header->height > history.height) {
-        trace("block %" PRIu64 " has %u bundles", ++history.height, block->n_bundles);
-        MUST(records_begin(&records, replica_ledger(replica), &content, executed->outcomes) ==
-             RECORDS_OK);
-        while (records_next(&records, &record))
-            follow_record(&record, header->time_ms);
-        expect_one_holder();
-        *past = (struct past_block){id, executed->state_root, history.n_records, header->time_ms};
-        history.lead_ms = most(true_wall_ms() + history.lead_ms, header->time_ms) - true_wall_ms();
-    }
+    const struct past_block *past = &history.blocks[header->height];
+    if (header->height > history.height)
+        add_block(replica, block, executed);
     if (!hash_eq(&past->id, &id))
         violation("nothing lost", "another block takes the place of block %" PRIu64,
                   header->height);

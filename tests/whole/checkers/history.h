@@ -1,64 +1,76 @@
 /*
- * history - the one true ledger, and a model of leases and objects that follows from its records.
+ * history - the one true ledger, with the state of the model (tests/oracle) after each block.
  *
- * The first node that executes a block adds it, and every later execution has to agree. The model
- * shares no code with authority/, the streams or the client. It covers the namespace `kernel`.
+ * The first node that executes a block adds it, and the model has to agree with that node's
+ * outcomes, records and state. Every later execution has to give the same root. The records and
+ * changes here are the model's.
  */
 #ifndef APM2_WHOLE_HISTORY_H
 #define APM2_WHOLE_HISTORY_H
 
-#include "common/pure/event/event.h"
-#include "services/libapm2/apm2.h"
+#include "tests/oracle/model/model.h"
 #include "tests/whole/system/job.h"
 
 #define HISTORY_MAX 400000u
-/* The model has only the objects whose names begin with this. */
+/* Each value below this prefix is written only once. */
 #define PLAIN_PREFIX "o/"
+
+/* Namespaces have the model's numbers. LAB is for random events, in runs that have them. */
+enum { KERNEL, LAB, SPACES_MAX = 3 };
 
 struct past_block {
     struct hash id, root;
-    uint64_t n_records; /* up to its end */
     uint64_t time_ms;
+    const struct model *model;
 };
 
 struct past_record {
     uint64_t height;
-    enum event_type type;
-    uint8_t code;
-    struct hash bundle; /* zero for a derived one */
+    const struct model_record *is;
 };
 
-enum subject { OF_LEASE, OF_OBJECT };
-
-/* In the order in which a watch has to tell them. */
 struct past_change {
-    enum subject subject;
-    enum apm2_item_kind kind;
-    uint64_t seq, height, executed_us;
-    char *name;
-    char *text;              /* the holder, or the value; NULL: it has ended */
-    struct hash grant;       /* zero for a grant to a waiter */
-    uint64_t sure_until_ms;  /* wall clock: no read may call it over before, unless a record does */
-    uint64_t renewed_height; /* the block that has moved sure_until_ms, or 0 */
-    uint64_t promised_until_us; /* its holder was told that nobody else gets it before */
-    const char *capability;     /* that the grant counts for; NULL: one of genesis */
-    uint64_t revoked_height;    /* the block that has released this capability's leases, or 0 */
+    const struct model_change *is;
+    const char *name;
+    uint64_t executed_us;
+    uint64_t promised_until_us; /* a grant's holder was told that nobody else gets it before */
+};
+
+struct past_space {
+    uint64_t n_records, n_changes;
+    struct past_record records[HISTORY_MAX];
+    struct past_change changes[HISTORY_MAX]; /* in the order in which a watch has to tell them */
 };
 
 extern struct history {
-    uint64_t height, n_records, n_changes;
+    uint64_t height;
     uint64_t lead_ms; /* the most that the time of a block was ahead of the true time */
     uint64_t n_applied[EVENT_NONE + 1]; /* in all namespaces; steps count as EVENT_NONE */
     struct past_block blocks[HISTORY_MAX];
-    struct past_record records[HISTORY_MAX];
-    struct past_change changes[HISTORY_MAX];
+    struct past_space of[SPACES_MAX];
 } history;
 
-/* The grant or the put that is in force after this block. NULL: there is none. */
-struct past_change *history_at(enum subject subject, const char *name, uint64_t height);
+/* From the run's genesis. */
+void history_begin(void);
 
-/* Each write stores a value that no other write has. Returns the revision at which this one took
- * effect, or 0. */
+static inline const struct model *history_model(void)
+{
+    return history.blocks[history.height].model;
+}
+
+static inline uint64_t history_count_records(uint32_t space, uint64_t height)
+{
+    return history.blocks[height].model->spaces.at[space].n_records;
+}
+
+/* NULL: this record grants no lease. */
+struct past_change *history_grant(uint32_t space, uint64_t token);
+/* Writes the outcomes that the bundle got in its first block, and returns its first record there.
+ * NULL: no block has it. */
+const struct past_record *history_bundle(uint32_t space, const struct hash *id,
+                                         uint8_t ret_codes[BUNDLE_EVENTS_MAX], uint32_t *ret_n);
+
+/* The revision at which this value was put below PLAIN_PREFIX, or 0. */
 uint64_t history_revision_of(const char *value);
 /* Its writer was told that it has not taken effect, and never will. */
 void history_forbid(const char *value);

@@ -104,13 +104,13 @@ void check_databases(void)
     }
 }
 
-void check_pruned(uint64_t seq)
+void check_pruned(uint32_t space, uint64_t seq)
 {
     uint64_t highest_floor = 0;
 
     for (uint32_t i = 0; i < run.n_sites; i++)
         highest_floor = most(highest_floor, server_of(run.sites[i].host)->highest_floor);
-    if (seq >= history.blocks[highest_floor].n_records)
+    if (seq >= history_count_records(space, highest_floor))
         violation("true answers", "record %" PRIu64 " is called pruned, but no node has pruned it",
                   seq);
 }

@@ -13,6 +13,6 @@ void check_report(const struct wire_report *report);
 void check_databases(void);
 
 /* A client is told that this record is pruned. */
-void check_pruned(uint64_t seq);
+void check_pruned(uint32_t space, uint64_t seq);
 
 #endif

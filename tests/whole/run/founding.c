@@ -5,6 +5,7 @@
 #include "tests/whole/net/net.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/disk.h"
+#include "tests/whole/workloads/lab.h"
 
 static void add_user(struct genesis *plan, struct user *user, struct host *host)
 {
@@ -17,6 +18,23 @@ static void add_user(struct genesis *plan, struct user *user, struct host *host)
     *actor = (struct genesis_actor){
         .key = user->key, .space = NAMESPACE_KERNEL, .rights = {{"*", "*"}}, .n_rights = 1};
     (void)snprintf(actor->capability, sizeof(actor->capability), "root/%s", host->name);
+}
+
+/* The users get a right that they never use, which lets them read the namespace. */
+static void add_lab(struct genesis *plan)
+{
+    for (uint32_t i = 0; i < LAB_OWNERS + run.n_users; i++) {
+        struct genesis_actor *actor = &plan->actors[plan->n_actors++];
+        if (i < LAB_OWNERS)
+            *actor = (struct genesis_actor){
+                .key = lab_owner(i), .space = LAB_NAME, .rights = {{"*", "*"}}, .n_rights = 1};
+        else
+            *actor = (struct genesis_actor){.key = run.users[i - LAB_OWNERS].key,
+                                            .space = LAB_NAME,
+                                            .rights = {{"work", "open"}},
+                                            .n_rights = 1};
+        (void)snprintf(actor->capability, sizeof(actor->capability), "root/%u", i);
+    }
 }
 
 static void add_schemas(struct genesis *plan)
@@ -108,6 +126,9 @@ void found_cluster(void)
     add_user(plan, &run.admin, this_host());
     for (uint32_t i = 0; i < run.n_users; i++)
         add_user(plan, &run.users[i], host_new(phrase("c%u", i + 1).text));
+    run.has_lab = run_has("random_events", 3);
+    if (run.has_lab)
+        add_lab(plan);
     add_schemas(plan);
     draw_parameters(&plan->parameters);
     sign_genesis(plan);

@@ -138,6 +138,7 @@ static void enter_phase(enum run_phase phase, const char *name)
 void *run_main(void *unused)
 {
     found_cluster();
+    history_begin();
     run.trouble_until_us = draw_scale(10, 80) * SECOND;
     for (uint32_t i = 0; i < run.n_sites; i++)
         site_start(&run.sites[i]);

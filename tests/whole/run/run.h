@@ -67,7 +67,7 @@ extern struct run {
     uint64_t rules; /* in force */
     uint32_t state_interval;
     uint64_t far_us; /* the further one-way delay of the first user */
-    bool prunes, has_small_limits, has_liars;
+    bool prunes, has_small_limits, has_liars, has_lab;
     bool has_lasting_faults; /* the faulty validators lie for ever, or else die for good */
     uint64_t pauses_calls_until_us;
 } run;
@@ -104,6 +104,12 @@ json_t *site_ask(const struct site *site, const char *verb, const char *args);
 bool site_tell(const struct site *site, const char *verb, const char *args);
 
 struct phrase hex_of(const void *bytes, size_t size);
+
+/* `words` has blanks between them. */
+static inline bool is_among(const char *word, const char *words)
+{
+    return strstr(phrase(" %s ", words).text, phrase(" %s ", word).text) != NULL;
+}
 
 static inline uint64_t number_at(const json_t *object, const char *name)
 {

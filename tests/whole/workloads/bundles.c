@@ -1,5 +1,6 @@
 /* A program without a session signs bundles itself, and sends them more than once. */
 #include "common/pure/governance/rules.h"
+#include "tests/whole/workloads/lab.h"
 #include "tests/whole/workloads/worker.h"
 
 #define BUNDLES_MAX 12u
@@ -7,7 +8,7 @@
 struct sender {
     struct apm2_cluster *cluster;
     struct apm2_key *key;
-    uint32_t n;
+    uint32_t space, n;
     struct apm2_bundle *bundles[BUNDLES_MAX];
     uint64_t expiry_height;
 };
@@ -37,22 +38,21 @@ static uint32_t draw_node(const struct sender *sender)
     return draw(0, apm2_cluster_n_nodes(sender->cluster) - 1);
 }
 
-static void check_outcome(const struct apm2_bundle *bundle, const struct apm2_reply *reply)
+static void check_outcome(uint32_t space, const struct apm2_bundle *bundle,
+                          const struct apm2_reply *reply)
 {
-    const struct past_record *first = NULL;
+    uint8_t codes[BUNDLE_EVENTS_MAX];
+    uint32_t n;
+    const struct past_record *first =
+        history_bundle(space, (const struct hash *)bundle->id, codes, &n);
 
+    /* Random events without a right are not ordered. */
+    if (space == LAB && reply->height == 1 && hash_is_zero((const struct hash *)reply->block))
+        return;
     trace_count("checked", "outcomes of bundles");
-    for (const struct past_record *record = history.records;
-         record < history.records + history.n_records; record++) {
-        if (memcmp(record->bundle.b, bundle->id, APM2_HASH_BYTES) != 0)
-            continue;
-        if (first != NULL && record->code == 0)
-            violation("at most once", "block %" PRIu64 " applies a bundle again", record->height);
-        first = first != NULL ? first : record;
-    }
     if (first == NULL ? reply->height != 0
-                      : reply->height != first->height || reply->n_codes != 1 ||
-                            reply->codes[0] != first->code)
+                      : reply->height != first->height ||
+                            !span_eq(span_of(reply->codes, reply->n_codes), span_of(codes, n)))
         violation("true answers", "a bundle of block %" PRIu64 " gets an outcome of block %" PRIu64,
                   first != NULL ? first->height : 0, reply->height);
 }
@@ -62,14 +62,15 @@ static void check_reply(const struct sender *sender, const struct apm2_reply *re
 {
     const bool is_expired = reply->kind == APM2_REFUSED && has_prefix(reply->detail, "EXPIRED");
 
-    if (reply->kind == APM2_REFUSED && has_prefix(reply->detail, "UNKNOWN_TYPE"))
+    if (reply->kind == APM2_REFUSED && sender->space == KERNEL &&
+        has_prefix(reply->detail, "UNKNOWN_TYPE"))
         violation("true answers", "a valid bundle is refused: %s", reply->detail);
     if (is_expired && history.height + CHAIN_WINDOW < sender->expiry_height)
         violation("at most once",
                   "a bundle that lasts until block %" PRIu64 " is called expired at block %" PRIu64,
                   sender->expiry_height, history.height);
     if (is_expired || reply->kind == APM2_OUTCOME)
-        check_outcome(sender->bundles[reply->request],
+        check_outcome(sender->space, sender->bundles[reply->request],
                       is_expired ? &(struct apm2_reply){.height = 0} : reply);
 }
 
@@ -140,5 +141,21 @@ void step_submit_bundles(struct worker *worker)
     for (uint32_t i = 0; i < sender.n; i++)
         free(sender.bundles[i]);
     apm2_key_close(&sender.key);
+    apm2_cluster_close(&sender.cluster);
+}
+
+void step_random_events(struct worker *worker)
+{
+    struct sender sender = {.space = LAB};
+
+    sender.expiry_height = history.height + run.genesis->parameters.bundle_expiry_heights_max / 2;
+    MUST(apm2_cluster_open(GENESIS_PATH, &sender.cluster, NULL));
+    for (uint32_t n = draw(1, BUNDLES_MAX); n > 0; n--) {
+        sender.bundles[sender.n] = lab_draw_bundle(sender.expiry_height);
+        sender.n += sender.bundles[sender.n] != NULL;
+    }
+    send_to_panel(&sender);
+    for (uint32_t i = 0; i < sender.n; i++)
+        free(sender.bundles[i]);
     apm2_cluster_close(&sender.cluster);
 }

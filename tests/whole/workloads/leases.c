@@ -16,10 +16,11 @@ static bool is_still_held(const struct apm2_held *held, struct past_change *gran
 static void confirm_holding(struct worker *worker, struct apm2_held *held,
                             const struct past_change *grant)
 {
-    const uint64_t height = history.height;
+    const struct model_lease *lease =
+        model_lease(history_model(), KERNEL, grant->is->lease.resource);
 
     if (worker_note(worker, "check", apm2_lease_check(held, &worker->detail), "LEASE_LOST") &&
-        history_at(OF_LEASE, grant->name, height) != grant)
+        (lease == NULL || lease->token != grant->is->lease.token))
         violation("one holder", "the check of %s passes after its end", grant->name);
 }
 
@@ -79,7 +80,7 @@ void step_hold_lease(struct worker *worker)
     const struct phrase resource = draw_resource(), holder = unique_name();
     struct apm2_lease_options options = {
         .size = sizeof(options), .resource = resource.text, .holder = holder.text};
-    const uint64_t n_records = history.n_records;
+    const uint64_t n_records = history.of[KERNEL].n_records;
 
     options.is_standalone = one_in(2);
     options.ttl_ms = run.phase != PHASE_TROUBLE ? 20000 : one_in(2) ? 0 : draw_scale(1000, 16000);
@@ -122,7 +123,7 @@ void step_acquire_lease(struct worker *worker)
     const bool is_own = one_in(3);
     const struct phrase resource = is_own ? phrase("own/%s", holder.text) : draw_resource();
     struct apm2_acquisition options = {.resource = resource.text, .holder = holder.text};
-    const uint64_t n_records = history.n_records;
+    const uint64_t n_records = history.of[KERNEL].n_records;
     struct apm2_receipt receipt;
 
     options.ttl_ms = draw_scale(500, is_own ? 120000 : 6000);
@@ -156,7 +157,8 @@ static bool is_read_as_ended(struct worker *worker, const struct past_change *gr
 
     if (answer == NULL)
         return false;
-    struct view view = view_of_leases(grant->name, answer);
+    struct view view =
+        view_of_answer((struct selection){OF_LEASE, KERNEL, grant->name, false}, answer);
     const bool is_ended = json_object_size(view.rows) == 0;
     check_view(&view, height, history.height);
     json_decref(answer);
@@ -169,7 +171,7 @@ static bool renew_once(struct worker *worker, const struct past_change *grant, u
 {
     const struct phrase fields =
         phrase("'resource':'%s','lease_id':'%s','ttl_ms':%" PRIu64, grant->name,
-               hex_of(&grant->grant, sizeof(grant->grant)).text, ttl_ms);
+               hex_of(&grant->is->lease.id, sizeof(struct hash)).text, ttl_ms);
 
     if (!worker_apply(worker, "LeaseRenewedWithGrace", fields.text, "LEASE_LOST"))
         return !worker_got(worker, "LEASE_LOST");
@@ -185,7 +187,7 @@ void step_renew_with_grace(struct worker *worker)
     const struct phrase resource = one_in(2) ? phrase("own/%s", holder.text) : draw_resource();
     struct apm2_acquisition options = {.resource = resource.text, .holder = holder.text};
     const uint32_t ttl_ms = draw_scale(1000, 6000);
-    const uint64_t n_records = history.n_records;
+    const uint64_t n_records = history.of[KERNEL].n_records;
     struct apm2_receipt receipt;
 
     options.ttl_ms = ttl_ms;

@@ -27,7 +27,7 @@ static struct apm2_change new_put(const char *name)
     return (struct apm2_change){.name = name, .value = value, .value_size = strlen(value)};
 }
 
-static uint64_t read_revision(struct worker *worker, const char *name)
+uint64_t read_object(struct worker *worker, const char *name)
 {
     const uint64_t height = history.height;
     struct apm2_object *object = NULL;
@@ -36,9 +36,9 @@ static uint64_t read_revision(struct worker *worker, const char *name)
                      apm2_object_get(worker->session, name, &object, &worker->detail), ""))
         return 0;
     const uint64_t revision = object != NULL ? object->revision : 0;
-    struct view view = view_new(OF_OBJECT, name);
+    struct view view = view_new((struct selection){OF_OBJECT, worker->space, name, false});
     if (object != NULL)
-        view_add(&view, object->name, revision - 1, object->value);
+        view_add_object(&view, object);
     check_view(&view, height, history.height);
     free(object);
     return revision;
@@ -60,7 +60,7 @@ void step_write_objects(struct worker *worker)
     const struct apm2_change changes[] = {new_put(name.text),
                                           {.name = other.text, .is_delete = true}};
     const struct apm2_range_expectation range = {PLAIN_PREFIX "0", PLAIN_PREFIX "2", 2,
-                                                 history.n_records};
+                                                 history.of[KERNEL].n_records};
     struct apm2_expectation expectation = {name.text, 0};
     struct apm2_transaction transaction = {.size = sizeof(transaction),
                                            .expectations = &expectation,
@@ -72,7 +72,7 @@ void step_write_objects(struct worker *worker)
     transaction.n_ranges = one_in(10);
     transaction.n_expectations = one_in(2);
     if (transaction.n_expectations > 0)
-        expectation.revision = read_revision(worker, name.text);
+        expectation.revision = read_object(worker, name.text);
     /* A request id counts only until the first bundle expires, which small limits make soon. */
     transaction.request_id = !run.has_small_limits && one_in(3) ? id.text : NULL;
     const bool is_ok = send_change(worker, &transaction, &revision);
@@ -81,6 +81,43 @@ void step_write_objects(struct worker *worker)
     if (transaction.request_id != NULL && send_change(worker, &transaction, &revision))
         check_write(worker, changes->value, true, revision);
     free((void *)changes->value);
+}
+
+/* As the gateway does for etcd's transactions: one put if a compare holds, and otherwise another.
+ */
+void step_write_branches(struct worker *worker)
+{
+    const struct phrase name = draw_object(), other = draw_object(), then = unique_name(),
+                        otherwise = unique_name();
+    const struct apm2_transaction transaction = {.size = sizeof(transaction),
+                                                 .timeout_ms = draw_timeout_ms()};
+    struct object_edits edits = {
+        4,
+        {{OBJECT_COMPARE, span_of_text(name.text), .skip = 2},
+         {OBJECT_PUT, span_of_text(name.text), .value = span_of_text(then.text)},
+         {OBJECT_SKIP, .skip = 1},
+         {OBJECT_PUT, span_of_text(other.text), .value = span_of_text(otherwise.text)}}};
+    struct object_edit *compare = edits.list;
+
+    compare->property = draw(OBJECT_REVISION, OBJECT_LEASE);
+    compare->relation = draw(OBJECT_EQUAL, OBJECT_NOT_EQUAL);
+    if (compare->property < OBJECT_VALUE)
+        compare->number =
+            compare->property == OBJECT_CHANGES ? draw(0, 4) : read_object(worker, name.text);
+    if (compare->property == OBJECT_VALUE)
+        compare->value = span_of_text(then.text);
+    if (one_in(4)) {
+        compare->to = span_of_text(PLAIN_PREFIX "6");
+        compare->count = 6;
+    }
+    const bool is_ok = worker_await(worker, phrase("branch %s", then.text).text,
+                                    apm2_call_edits(worker->session, &transaction, &edits,
+                                                    worker_next_call(worker), &worker->detail),
+                                    NOT_WRITTEN);
+    const bool has_held = history_revision_of(then.text) > 0;
+    const uint64_t revision = is_ok ? apm2_call_revision(worker->call) : 0;
+    check_write(worker, then.text, is_ok && has_held, revision);
+    check_write(worker, otherwise.text, is_ok && !has_held, revision);
 }
 
 /* Deletes up to 100 objects of the bursts, and puts a value that may need a bundle of its own. */
@@ -138,10 +175,12 @@ void step_write_burst(struct worker *worker)
 
 void step_read_objects(struct worker *worker)
 {
+    worker_draw_space(worker);
+    const char *prefix = one_in(2) ? "" : worker->space == KERNEL ? PLAIN_PREFIX : "a/";
     const struct apm2_selection selection = {
-        .size = sizeof(selection), .prefix = PLAIN_PREFIX, .timeout_ms = draw_timeout_ms()};
+        .size = sizeof(selection), .prefix = prefix, .timeout_ms = draw_timeout_ms()};
 
-    (void)read_revision(worker, draw_object().text);
+    (void)read_object(worker, draw_known_name(worker, OF_OBJECT).text);
     const uint64_t height = history.height;
     if (!worker_await(
             worker, "list",
@@ -149,12 +188,11 @@ void step_read_objects(struct worker *worker)
             ""))
         return;
     const struct apm2_objects *objects = apm2_call_objects(worker->call);
-    struct view view = view_new(OF_OBJECT, PLAIN_PREFIX);
+    struct view view = view_new((struct selection){OF_OBJECT, worker->space, prefix, true});
     for (size_t i = 0; i < objects->n; i++) {
         if (i > 0 && strcmp(objects->list[i - 1]->name, objects->list[i]->name) >= 0)
             violation("true answers", "a list is out of order at %s", objects->list[i]->name);
-        view_add(&view, objects->list[i]->name, objects->list[i]->revision - 1,
-                 objects->list[i]->value);
+        view_add_object(&view, objects->list[i]);
     }
     MUST(objects->count == objects->n && (objects->n > 8 || apm2_call_json(worker->call) != NULL));
     check_view_at(&view, height, objects->revision);

@@ -17,7 +17,7 @@ static void read_leases_at(const struct site *site, bool is_stale)
     if (!is_stale && height < newest)
         violation("linearizable", "%s answers at block %" PRIu64 " after block %" PRIu64,
                   site->host->name, height, newest);
-    struct view view = view_of_leases("", answer);
+    struct view view = view_of_answer((struct selection){OF_LEASE, KERNEL, "", true}, answer);
     view.is_stale = is_stale;
     check_view(&view, height, height);
     json_decref(answer);
@@ -35,7 +35,7 @@ static void ask_anything(const struct worker *worker, const struct site *site)
     const struct phrase details =
         phrase("{'verbose':true,'cards':true,'summary':true,'start':true,'pass':1,'resource':'r/"
                "0','height':%" PRIu64 ",'seq':%" PRIu64 ",'key':'%s','actor':'%s','content':'%s'}",
-               history.height, history.n_records / 2, key.text, key.text, key.text);
+               history.height, history.of[KERNEL].n_records / 2, key.text, key.text, key.text);
     const char *verb = DRAW_FROM(verbs);
 
     (void)site_tell(site, verb, one_in(2) ? details.text : "{}");
@@ -44,7 +44,7 @@ static void ask_anything(const struct worker *worker, const struct site *site)
 /* As the command does with --node, on the client port. */
 static void read_record_at(struct worker *worker, const struct site *site)
 {
-    const uint64_t seq = draw(0, (uint32_t)history.n_records - 1);
+    const uint64_t seq = draw(0, (uint32_t)history.of[KERNEL].n_records - 1);
     const struct phrase args = phrase("{'seq':%" PRIu64 "}", seq);
     const struct apm2_question question = {"event_get", args.text, 3000};
     struct apm2_setup setup = {.is_only_node = true, .trusts_node = true};
@@ -57,7 +57,7 @@ static void read_record_at(struct worker *worker, const struct site *site)
     for (; setup.first_node < apm2_cluster_n_nodes(setup.cluster); setup.first_node++)
         if (strcmp(apm2_cluster_node(setup.cluster, setup.first_node), site->host->name) == 0 &&
             apm2_query_node(setup, &question, &json, &worker->detail))
-            check_record(seq, json);
+            check_record(KERNEL, seq, json);
     free(json);
     apm2_key_close(&key);
     apm2_cluster_close(&setup.cluster);
@@ -73,6 +73,6 @@ void step_inspect_node(struct worker *worker)
     if (site->is_faulty)
         return;
     read_leases_at(site, one_in(2));
-    if (history.n_records > 0 && one_in(8))
+    if (history.of[KERNEL].n_records > 0 && one_in(8))
         read_record_at(worker, site);
 }

@@ -54,7 +54,7 @@ static void take_and_leave(struct worker *worker)
 {
     const struct phrase resource = phrase("t/%s", unique_name().text);
     const struct apm2_wish wish = {.resource = resource.text, .holder = "tenant"};
-    const uint64_t n_records = history.n_records;
+    const uint64_t n_records = history.of[KERNEL].n_records;
     struct apm2_held *held = NULL;
 
     if (!worker_note(worker, "take as a tenant",
@@ -65,14 +65,27 @@ static void take_and_leave(struct worker *worker)
     apm2_held_leave(&held);
 }
 
+static void act_as(struct worker *worker, const struct tenant *tenant,
+                   void (*act)(struct worker *, const struct tenant *))
+{
+    struct apm2_session *own = worker->session;
+
+    worker->session = worker_open_session(tenant->path.text);
+    act(worker, tenant);
+    apm2_session_close(&worker->session);
+    worker->session = own;
+}
+
 static void use_rights(struct worker *worker, const struct tenant *tenant)
 {
     if (one_in(3)) {
         const struct tenant delegate = tenant_new();
-        (void)worker_apply(
-            worker, "CapabilityDelegated",
-            phrase("'from':'%s',%s", tenant->name.text, grant_fields(&delegate).text).text,
-            NO_RIGHTS);
+        if (worker_apply(
+                worker, "CapabilityDelegated",
+                phrase("'from':'%s',%s", tenant->name.text, grant_fields(&delegate).text).text,
+                NO_RIGHTS) &&
+            run.phase == PHASE_TROUBLE)
+            act_as(worker, &delegate, use_rights);
     }
     if (one_in(4))
         rotate(worker, tenant);
@@ -89,17 +102,6 @@ static void expect_no_reading(struct worker *worker, const struct tenant *tenant
     if (worker_ask(worker, "leases", phrase("{'resource':'t/x','confirmed':true}").text,
                    "DENIED") != NULL)
         violation("rights", "%s reads after its capability has expired", tenant->name.text);
-}
-
-static void act_as(struct worker *worker, const struct tenant *tenant,
-                   void (*act)(struct worker *, const struct tenant *))
-{
-    struct apm2_session *own = worker->session;
-
-    worker->session = worker_open_session(tenant->path.text);
-    act(worker, tenant);
-    apm2_session_close(&worker->session);
-    worker->session = own;
 }
 
 void step_tenant(struct worker *worker)

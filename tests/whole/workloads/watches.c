@@ -8,10 +8,11 @@
 
 struct watcher {
     struct worker *worker;
+    const struct past_space *past;
     struct apm2_watch *watch;
     struct apm2_watch_options options;
     bool is_of_records;
-    struct view present; /* its subject and prefix select the changes */
+    struct view present; /* its selection is also that of the changes */
     bool is_from_now, has_begun, has_ended;
     bool may_skip;   /* until its first item, a watch from "oldest" skips what is pruned */
     uint64_t height; /* when it was opened */
@@ -27,15 +28,15 @@ static void open_watch(struct watcher *watcher, const char *from)
     watcher->options.from = from;
     watcher->options.timeout_ms =
         run.phase == PHASE_TROUBLE && one_in(3) ? draw_scale(100, 1000) : draw_timeout_ms();
-    const char *kind = watcher->is_of_records                 ? "records"
-                       : watcher->present.subject == OF_LEASE ? "leases"
-                                                              : "objects";
-    const bool is_open = (watcher->is_of_records                 ? apm2_watch_records
-                          : watcher->present.subject == OF_LEASE ? apm2_watch_leases
-                                                                 : apm2_watch_objects)(
+    const char *kind = watcher->is_of_records                    ? "records"
+                       : watcher->present.of.subject == OF_LEASE ? "leases"
+                                                                 : "objects";
+    const bool is_open = (watcher->is_of_records                    ? apm2_watch_records
+                          : watcher->present.of.subject == OF_LEASE ? apm2_watch_leases
+                                                                    : apm2_watch_objects)(
         worker->session, &watcher->options, &watcher->watch, &worker->detail);
     MUST(worker_note(worker,
-                     phrase("watch %s %s from %s", kind, watcher->present.prefix, from).text,
+                     phrase("watch %s %s from %s", kind, watcher->present.of.name, from).text,
                      is_open, ""));
     watcher->options.from = NULL;
 }
@@ -45,8 +46,8 @@ static void begin_at(struct watcher *watcher, uint64_t seq)
     watcher->has_begun = true;
     watcher->seq = seq;
     watcher->next = watcher->is_of_records ? seq : 0;
-    while (!watcher->is_of_records && watcher->next < history.n_changes &&
-           history.changes[watcher->next].seq < seq)
+    while (!watcher->is_of_records && watcher->next < watcher->past->n_changes &&
+           watcher->past->changes[watcher->next].is->seq < seq)
         watcher->next++;
 }
 
@@ -57,11 +58,12 @@ static void find_beginning(struct watcher *watcher)
 
     if (!progress.has_begun || (watcher->is_from_now && !watcher->is_of_records))
         return;
-    if (watcher->is_from_now && (progress.first < history.blocks[watcher->height].n_records ||
-                                 progress.first > history.n_records))
+    if (watcher->is_from_now &&
+        (progress.first < history_count_records(watcher->worker->space, watcher->height) ||
+         progress.first > watcher->past->n_records))
         violation(PROMISE, "a watch from now begins at record %" PRIu64, progress.first);
     if (!watcher->is_from_now && progress.first > 0)
-        check_pruned(progress.first - 1);
+        check_pruned(watcher->worker->space, progress.first - 1);
     begin_at(watcher, progress.first);
 }
 
@@ -69,12 +71,12 @@ static void find_beginning(struct watcher *watcher)
 static uint64_t due_seq(struct watcher *watcher)
 {
     if (watcher->is_of_records)
-        return watcher->next < history.n_records ? watcher->next : NEVER;
-    for (; watcher->next < history.n_changes; watcher->next++) {
-        const struct past_change *change = &history.changes[watcher->next];
-        if (change->subject == watcher->present.subject &&
-            has_prefix(change->name, watcher->present.prefix))
-            return change->seq;
+        return watcher->next < watcher->past->n_records ? watcher->next : NEVER;
+    for (; watcher->next < watcher->past->n_changes; watcher->next++) {
+        const struct past_change *change = &watcher->past->changes[watcher->next];
+        if ((change->is->kind < OBJECT_IS_PUT) == (watcher->present.of.subject == OF_LEASE) &&
+            selection_has(&watcher->present.of, span_of_text(change->name)))
+            return change->is->seq;
     }
     return NEVER;
 }
@@ -82,9 +84,10 @@ static uint64_t due_seq(struct watcher *watcher)
 static void take_present(struct watcher *watcher, const struct apm2_item *item)
 {
     if (item->kind == APM2_ITEM_HELD)
-        view_add(&watcher->present, item->resource, item->token, item->holder);
+        view_add(&watcher->present, item->resource,
+                 json_pack("{s:I, s:s}", "token", (json_int_t)item->token, "holder", item->holder));
     else if (item->kind == APM2_ITEM_OBJECT)
-        view_add(&watcher->present, item->resource, item->revision - 1, item->object->value);
+        view_add_object(&watcher->present, item->object);
     else if (item->kind != APM2_ITEM_LISTED && item->kind != APM2_ITEM_FREE)
         violation(PROMISE, "a change comes before the present state: %.300s", item->json);
     if (item->kind != APM2_ITEM_LISTED && watcher->options.resource == NULL)
@@ -93,31 +96,22 @@ static void take_present(struct watcher *watcher, const struct apm2_item *item)
     check_view_at(&watcher->present, watcher->height, watcher->seq);
 }
 
-static bool is_same_change(const struct past_change *change, const struct apm2_item *item)
-{
-    if (change->kind != item->kind || strcmp(change->name, item->resource) != 0)
-        return false;
-    if (item->kind == APM2_ITEM_GRANTED)
-        return item->token == change->seq && strcmp(item->holder, change->text) == 0;
-    return item->kind != APM2_ITEM_PUT || strcmp(item->object->value, change->text) == 0;
-}
-
 static void take_change(struct watcher *watcher, const struct apm2_item *item)
 {
     const uint64_t due = due_seq(watcher);
 
     watcher->has_ended = item->kind == APM2_ITEM_END;
-    if (watcher->has_ended && due < history.blocks[watcher->height].n_records)
+    if (watcher->has_ended && due < history_count_records(watcher->worker->space, watcher->height))
         violation(PROMISE, "a watch ends before record %" PRIu64, due);
     if (watcher->has_ended)
         return;
     trace_count("checked", "items of watches");
     if (item->seq != due ||
-        (!watcher->is_of_records && !is_same_change(&history.changes[watcher->next], item)))
+        (!watcher->is_of_records && !is_same_change(&watcher->past->changes[watcher->next], item)))
         violation(PROMISE, "record %" PRId64 " is due, but this comes: %.300s", (int64_t)due,
                   item->json);
     if (watcher->is_of_records)
-        check_record(due, item->json);
+        check_record(watcher->worker->space, due, item->json);
     watcher->seq = due;
     watcher->next++;
 }
@@ -133,7 +127,7 @@ static bool read_on(struct watcher *watcher)
     do {
         if (!apm2_watch_next(watcher->watch, 500, &item, &worker->detail)) {
             if (worker_got(worker, "PRUNED"))
-                check_pruned(watcher->seq);
+                check_pruned(watcher->worker->space, watcher->seq);
             return worker_note(worker, "watch", false, "PRUNED");
         }
         if (!watcher->has_begun || watcher->may_skip)
@@ -154,8 +148,8 @@ static bool follow(struct watcher *watcher)
     while (true_us < until_us || !watcher->has_begun)
         if (!read_on(watcher))
             return false;
-    const uint64_t n_records = history.n_records;
-    if (!watcher->is_of_records && watcher->present.subject == OF_OBJECT && one_in(2))
+    const uint64_t n_records = watcher->past->n_records;
+    if (!watcher->is_of_records && watcher->present.of.subject == OF_OBJECT && one_in(2))
         (void)apm2_call_watch_reach(watcher->watch, n_records, 0, worker_next_call(watcher->worker),
                                     NULL);
     while (due_seq(watcher) < n_records)
@@ -166,19 +160,23 @@ static bool follow(struct watcher *watcher)
 
 void step_follow_watch(struct worker *worker)
 {
+    worker_draw_space(worker);
     struct watcher watcher = {.worker = worker,
+                              .past = &history.of[worker->space],
                               .options.size = sizeof(watcher.options),
                               .height = history.height,
                               .is_of_records = one_in(3)};
     const enum subject subject =
         !watcher.is_of_records && run.rules >= RULES_OBJECTS && one_in(2) ? OF_OBJECT : OF_LEASE;
-    const struct phrase name = subject == OF_LEASE ? draw_resource() : draw_object();
+    const bool is_single = !watcher.is_of_records && one_in(3);
+    const struct phrase name = is_single ? draw_known_name(worker, subject)
+                               : watcher.is_of_records || one_in(2)
+                                   ? phrase("%s", "")
+                                   : phrase("%.2s", draw_known_name(worker, subject).text);
 
-    watcher.present = view_new(subject, subject == OF_OBJECT ? PLAIN_PREFIX : "");
-    if (!watcher.is_of_records && one_in(3))
-        watcher.options.resource = watcher.present.prefix = name.text;
-    else
-        watcher.options.prefix = watcher.present.prefix;
+    watcher.present = view_new((struct selection){subject, worker->space, name.text, !is_single});
+    watcher.present.members = subject == OF_LEASE ? "holder token" : NULL;
+    *(is_single ? &watcher.options.resource : &watcher.options.prefix) = name.text;
     watcher.is_from_now = one_in(2);
     watcher.options.ends_at_newest = watcher.is_of_records && !watcher.is_from_now && one_in(2);
     /* It is never read, but pulls the stream that both share back to the beginning. */
@@ -188,9 +186,10 @@ void step_follow_watch(struct worker *worker)
     if (watcher.is_from_now || one_in(2)) {
         open_watch(&watcher, watcher.is_from_now ? "now" : "oldest");
     } else {
-        begin_at(&watcher, watcher.is_of_records
-                               ? draw(0, (uint32_t)history.n_records)
-                               : history.blocks[draw(0, (uint32_t)history.height)].n_records);
+        begin_at(&watcher,
+                 watcher.is_of_records
+                     ? draw(0, (uint32_t)watcher.past->n_records)
+                     : history_count_records(worker->space, draw(0, (uint32_t)history.height)));
         open_watch(&watcher, phrase("%" PRIu64, watcher.seq + (subject == OF_OBJECT)).text);
     }
     while (follow(&watcher) && run.phase == PHASE_TROUBLE && one_in(2)) {
@@ -208,16 +207,17 @@ void step_follow_watch(struct worker *worker)
 void step_watch_old_and_new(struct worker *worker)
 {
     struct watcher old = {.worker = worker,
+                          .past = &history.of[KERNEL],
                           .options.size = sizeof(old.options),
                           .is_of_records = true,
-                          .present.prefix = ""};
+                          .present.of.name = ""};
     struct watcher recent = old;
 
     for (uint32_t i = 2; i < run.n_sites && true_us < run.trouble_until_us; i++)
         net_paths[this_host()->index][run.sites[i].host->index].cut_until_us =
             least(true_us + 2 * SECOND, run.trouble_until_us);
     open_watch(&old, "oldest");
-    begin_at(&recent, history.blocks[history.height].n_records);
+    begin_at(&recent, recent.past->n_records);
     open_watch(&recent, phrase("%" PRIu64, recent.seq).text);
     (void)follow(&recent);
     apm2_watch_close(&recent.watch);

@@ -1,4 +1,5 @@
 #include "common/platform/os/mem.h"
+#include "tests/whole/workloads/lab.h"
 #include "tests/whole/workloads/worker.h"
 
 #define WORKERS_OF_USER 4u
@@ -19,7 +20,7 @@ static const struct workload {
     void (*step)(struct worker *worker);
 } workloads[] = {WORKLOADS(WORKLOAD_ROW)};
 
-static struct worker workers[USERS_MAX * WORKERS_OF_USER];
+static struct worker workers[USERS_MAX * WORKERS_OF_USER + 1];
 static uint32_t n_workers;
 
 /* ---- for the steps ---- */
@@ -51,9 +52,33 @@ struct phrase unique_name(void)
     return phrase("%s-%05u", this_host()->name, ++n);
 }
 
-static bool is_among(const char *word, const char *words)
+void worker_draw_space(struct worker *worker)
 {
-    return strstr(phrase(" %s ", words).text, phrase(" %s ", word).text) != NULL;
+    if (!run.has_lab || one_in(2))
+        return;
+    worker->space = LAB;
+    MUST(apm2_session_set_namespace(worker->session, LAB_NAME, NULL));
+}
+
+struct phrase draw_known_name(const struct worker *worker, enum subject subject)
+{
+    const struct past_space *space = &history.of[worker->space];
+
+    for (uint32_t n = worker->space == KERNEL ? draw(0, 1) : 8; n > 0 && space->n_changes > 0;
+         n--) {
+        const struct past_change *change =
+            &space->changes[space->n_changes - draw_scale(1, (uint32_t)space->n_changes)];
+        if ((change->is->kind < OBJECT_IS_PUT) == (subject == OF_LEASE))
+            return phrase("%.600s", change->name);
+    }
+    return subject == OF_LEASE ? draw_resource() : draw_object();
+}
+
+uint64_t draw_seq(const struct worker *worker)
+{
+    const uint64_t n_records = history.of[worker->space].n_records;
+
+    return n_records - draw_scale(1, (uint32_t)n_records);
 }
 
 bool worker_note(struct worker *worker, const char *what, bool is_ok, const char *refusals)
@@ -130,6 +155,8 @@ static void take_step(struct worker *worker)
     if (worker->session == NULL)
         worker->session = worker_open_session(KEY_PATH);
     worker->has_failed = false;
+    worker->space = KERNEL;
+    MUST(apm2_session_set_namespace(worker->session, NAMESPACE_KERNEL, NULL));
     if (run.rules >= worker->workload->rules)
         worker->workload->step(worker);
     apm2_call_close(&worker->call);
@@ -174,18 +201,28 @@ static const struct workload *draw_workload(void)
     return chosen;
 }
 
+static void start_worker(struct process *program, const struct user *user,
+                         const struct workload *workload)
+{
+    struct worker *worker = &workers[n_workers];
+
+    worker->user = user;
+    worker->workload = workload;
+    worker->pause_ms = draw_scale(200, 3000);
+    worker->job = job_start(program, work, worker);
+    trace("#%u on %s: %s", n_workers++, user->host->name, workload->name);
+}
+
 void workers_start(void)
 {
+    static const struct workload in_lab = {"random_events", 1, 0, step_random_events};
+
     for (const struct user *user = run.users; user < run.users + run.n_users; user++) {
         struct process *program = process_new(user->host);
-        for (uint32_t n = draw(1, WORKERS_OF_USER); n > 0; n--) {
-            struct worker *worker = &workers[n_workers];
-            worker->user = user;
-            worker->workload = draw_workload();
-            worker->pause_ms = draw_scale(200, 3000);
-            worker->job = job_start(program, work, worker);
-            trace("#%u on %s: %s", n_workers++, user->host->name, worker->workload->name);
-        }
+        for (uint32_t n = draw(1, WORKERS_OF_USER); n > 0; n--)
+            start_worker(program, user, draw_workload());
+        if (run.has_lab && user == &run.users[run.n_users - 1])
+            start_worker(program, user, &in_lab);
     }
 }
 

@@ -9,6 +9,7 @@
 
 #include <inttypes.h>
 
+#include "common/platform/schema/definition_json.h"
 #include "services/libapm2/apm2_command.h"
 #include "services/libapm2/apm2_objects.h"
 #include "tests/whole/checkers/answers.h"
@@ -20,6 +21,8 @@ struct worker {
     struct apm2_session *session;
     struct job *job;
     uint32_t pause_ms;
+    uint32_t space;                  /* of the session in this step */
+    void *memory;                    /* the workload's own */
     bool has_failed;                 /* a call of this step got no decision */
     struct apm2_error_detail detail; /* of the last call */
     struct apm2_call *call;          /* the last one */
@@ -63,6 +66,20 @@ static inline struct phrase draw_object(void)
     return phrase(PLAIN_PREFIX "%u", draw(0, 5));
 }
 
+/* For a step that only reads: it may turn to the namespace of the random events. */
+void worker_draw_space(struct worker *worker);
+/* Often the name of a lease or an object that has changed lately in the step's namespace. */
+struct phrase draw_known_name(const struct worker *worker, enum subject subject);
+/* Recent records are more likely. The namespace must have one. */
+uint64_t draw_seq(const struct worker *worker);
+
+/* These have their answers checked. The first returns the revision, or 0. */
+uint64_t read_object(struct worker *worker, const char *name);
+void prove_object(struct worker *worker, const char *name);
+/* `name` is that of a shipped definition. */
+bool register_type(struct worker *worker, const char *name, const char *prefix,
+                   const struct definition_options *options);
+
 /* Compares the result of the worker's last call, which wrote this value, with the history. */
 void check_write(const struct worker *worker, const char *value, bool is_ok, uint64_t revision);
 
@@ -73,10 +90,11 @@ void check_write(const struct worker *worker, const char *value, bool is_ok, uin
     X(renew_with_grace, 4, 2)                                                                      \
     X(write_objects, 3, 3)                                                                         \
     X(write_burst, 3, 1)                                                                           \
+    X(write_branches, 4, 1)                                                                        \
     X(read_objects, 3, 2)                                                                          \
     X(read_leases, 1, 2)                                                                           \
     X(read_ledger, 1, 1)                                                                           \
-    X(prove, 1, 1)                                                                                 \
+    X(prove, 1, 2)                                                                                 \
     X(follow_watch, 1, 4)                                                                          \
     X(watch_old_and_new, 1, 1)                                                                     \
     X(work_item, 3, 1)                                                                             \
@@ -88,5 +106,7 @@ void check_write(const struct worker *worker, const char *value, bool is_ok, uin
 
 #define WORKLOAD_STEP(name, rules, weight) void step_##name(struct worker *worker);
 WORKLOADS(WORKLOAD_STEP)
+/* A run with the namespace of lab.h has one more worker for this. */
+void step_random_events(struct worker *worker);
 
 #endif

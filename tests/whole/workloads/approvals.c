@@ -1,0 +1,160 @@
+/* Clients ask for approvals, and three approvers vote, change their minds, and lose their votes. */
+#include "common/platform/keys/keygen.h"
+#include "common/pure/schema/policy_capability.h"
+#include "tests/whole/workloads/worker.h"
+
+#define N_APPROVERS 3u
+#define TOO_LATE "STEP_WRONG_STATE VOTE_TOO_LATE REVISION_MISMATCH"
+/* Rules 3 reject a retraction, and an approver without a capability is no actor. */
+#define NOT_COUNTED                                                                                \
+    TOO_LATE " VOTE_REPEATED VOTE_NO_YES VOTE_REVOKED REJECTED DENIED UNKNOWN_ACTOR NO_RIGHT"
+
+/* Each worker has a policy of its own. */
+struct policy {
+    struct phrase name, prefix, paths[N_APPROVERS];
+    struct key keys[N_APPROVERS];
+    uint32_t need;
+    bool is_registered;
+};
+
+static struct policy *policy_of(struct worker *worker)
+{
+    struct policy *policy = worker->memory;
+
+    if (policy != NULL)
+        return policy;
+    worker->memory = policy = calloc(1, sizeof(*policy));
+    policy->name = phrase("pay-%s", unique_name().text);
+    policy->prefix = phrase("%s/", policy->name.text);
+    policy->need = one_in(2) ? 2 : draw(1, N_APPROVERS);
+    for (uint32_t i = 0; i < N_APPROVERS; i++) {
+        policy->paths[i] = phrase("/%s-%u.pem", policy->name.text, i);
+        MUST(key_new(policy->paths[i].text, NULL, &policy->keys[i], NULL) == APM_OK);
+    }
+    return policy;
+}
+
+/* Grants the approver's capability, or revokes it. */
+static void seat(struct worker *worker, const struct policy *policy, uint32_t i, bool is_seated)
+{
+    const struct policy_capability_id id = policy_capability_id(
+        POLICY_APPROVER_ROLE, &policy->keys[i], span_of_text(policy->prefix.text));
+
+    if (is_seated == (model_actor(history_model(), &policy->keys[i]) != NULL))
+        return;
+    if (is_seated)
+        (void)worker_apply(
+            worker, "CapabilityGranted",
+            phrase("'capability_id':'%s','subject':'%s','resource_prefix':'%s','rights':['%s']",
+                   id.text, hex_of(&policy->keys[i], sizeof(struct key)).text, policy->prefix.text,
+                   POLICY_APPROVER_RIGHT)
+                .text,
+            "CAPABILITY_EXISTS" NO_ROOM);
+    else
+        (void)worker_apply(worker, "CapabilityRevoked",
+                           phrase("'capability_id':'%s'", id.text).text,
+                           "CAPABILITY_REVOKED CAPABILITY_NOT_FOUND");
+}
+
+/* Returns the answer, which has been compared with the model. NULL: there is none. */
+static json_t *do_task(struct worker *worker, struct apm2_session *session,
+                       struct apm2_approval_task task, const char *refusals)
+{
+    static const char *const verbs[] = {"get", "list",     "request", "approve", "deny",
+                                        "use", "withdraw", "retract", "cancel",  "policies"};
+    const uint64_t height = history.height;
+    struct view view;
+
+    task.timeout_ms = draw_timeout_ms();
+    if (!worker_await(worker, phrase("approval-%s", verbs[task.verb]).text,
+                      apm2_call_approval(session, &task, worker_next_call(worker), &worker->detail),
+                      refusals))
+        return NULL;
+    json_t *answer = json_loads(apm2_call_json(worker->call), 0, NULL);
+    if (task.verb == APM2_APPROVAL_LIST) {
+        view = view_of_answer(
+            (struct selection){OF_APPROVAL, KERNEL, policy_of(worker)->prefix.text, true}, answer);
+    } else {
+        view = view_new((struct selection){
+            OF_APPROVAL, KERNEL, task.id != NULL ? task.id : text_at(answer, "id"), false});
+        view_add(&view, text_at(answer, "id"), json_incref(answer));
+    }
+    check_view(&view, height, history.height);
+    return answer;
+}
+
+static void vote(struct worker *worker, struct apm2_approval_task task, uint32_t approver)
+{
+    static const enum apm2_approval_verb others[] = {APM2_APPROVAL_DENY, APM2_APPROVAL_RETRACT,
+                                                     APM2_APPROVAL_CANCEL};
+    struct apm2_session *session = worker_open_session(policy_of(worker)->paths[approver].text);
+
+    task.verb = one_in(4) ? DRAW_FROM(others) : APM2_APPROVAL_APPROVE;
+    json_decref(do_task(worker, session, task, NOT_COUNTED));
+    apm2_call_close(&worker->call);
+    apm2_session_close(&session);
+}
+
+static bool is_in_state(const char *id, const char *state)
+{
+    const struct model *model = history_model();
+
+    return span_eq(model_request(model, model_object(model, KERNEL, span_of_text(id))).state,
+                   span_of_text(state));
+}
+
+static void use(struct worker *worker, struct apm2_approval_task task)
+{
+    const bool was_used = is_in_state(task.id, "used"),
+               was_approved = is_in_state(task.id, "approved");
+
+    task.verb = APM2_APPROVAL_USE;
+    json_t *answer = do_task(worker, worker->session, task, TOO_LATE);
+    if (answer != NULL && (was_used || !is_in_state(task.id, "used")))
+        violation("at most once", "%s is used without an approval", task.id);
+    if (answer == NULL && !worker->has_failed && was_approved && is_in_state(task.id, "approved"))
+        violation("true answers", "%s is approved, but cannot be used", task.id);
+    json_decref(answer);
+}
+
+static void decide_and_use(struct worker *worker, const json_t *request)
+{
+    const struct policy *policy = policy_of(worker);
+    const struct apm2_approval_task task = {APM2_APPROVAL_GET, .id = text_at(request, "id"),
+                                            .digest = text_at(request, "digest")};
+    const struct apm2_approval_task list = {APM2_APPROVAL_LIST, .policy = policy->name.text,
+                                            .includes_ended = true};
+
+    for (uint32_t n = draw(1, N_APPROVERS + 1); n > 0 && !worker->has_failed; n--)
+        vote(worker, task, n % N_APPROVERS);
+    if (one_in(4))
+        seat(worker, policy, draw(0, N_APPROVERS - 1), false);
+    if (one_in(3))
+        prove_object(worker, task.id);
+    else
+        json_decref(do_task(worker, worker->session, one_in(2) ? task : list, ""));
+    for (uint32_t n = draw(0, 2); n > 0 && !worker->has_failed; n--)
+        use(worker, task);
+}
+
+void step_approval(struct worker *worker)
+{
+    struct policy *policy = policy_of(worker);
+    const struct definition_options options = {policy->keys, N_APPROVERS, .need = policy->need};
+    const struct phrase payload = phrase("{'action':{'pay':'%s'}}", unique_name().text);
+    const struct apm2_approval_task task = {.verb = APM2_APPROVAL_REQUEST,
+                                            .policy = policy->name.text,
+                                            .payload = payload.text,
+                                            .ttl_ms = one_in(3) ? draw(1000, 3000) : 0};
+
+    if (!policy->is_registered)
+        policy->is_registered =
+            register_type(worker, "adjudication", policy->prefix.text, &options);
+    for (uint32_t i = 0; i < N_APPROVERS && !worker->has_failed; i++)
+        seat(worker, policy, i, true);
+    json_t *request =
+        policy->is_registered ? do_task(worker, worker->session, task, NO_ROOM) : NULL;
+    if (request != NULL)
+        decide_and_use(worker, request);
+    json_decref(request);
+}
