@@ -26,11 +26,12 @@ class Group:
     seeds: int = 0
     seeds_per_run: int = 1
     scenarios: str = ""  # a folder of patches, whose `Scenario:` lines run as well
+    options: str = ""
 
 
 # The groups run in this order, so the first one's count is what it catches alone.
 GROUPS = {
-    "oracle": Group(ORACLE, seeds=2000, seeds_per_run=250),
+    "oracle": Group(ORACLE, seeds=2000, seeds_per_run=50, options=" --no-shrink"),
     "unit": Group(),
     "exchange": Group(EXCHANGE),
     "sim": Group(SIM, seeds=5000, seeds_per_run=500),
@@ -67,7 +68,7 @@ def meson_tests(build: Build) -> Iterator[Test]:
 
 def simulator_runs(build: Build, name: str, group: Group) -> Iterator[Test]:
     lines = [
-        f"--seed {done + 1} --seeds {min(group.seeds_per_run, group.seeds - done)}"
+        f"--seed {done + 1} --seeds {min(group.seeds_per_run, group.seeds - done)}{group.options}"
         for done in range(0, group.seeds, group.seeds_per_run)
     ]
     if group.scenarios:

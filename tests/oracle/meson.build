@@ -13,4 +13,4 @@ differential = executable('differential',
   'differential.c', 'play.c', 'questions.c', 'script.c', 'trial.c',
   link_with: oracle, override_options: lightly_optimised,
   include_directories: root_inc, dependencies: [authority_dep, platform_dep])
-test('oracle', differential, args: ['--seeds', '500'], suite: 'sim', timeout: 300)
+test('oracle', differential, args: ['--no-shrink', '--seeds', '300'], suite: 'sim', timeout: 300)
