@@ -115,6 +115,7 @@ void found_cluster(void)
 
     run.rules = plan->rules_version =
         run_has("old rules", 6) ? draw(1, (uint32_t)rules_known - 1) : rules_known;
+    plan->is_compatible_form = run.rules == rules_known && run_has("compatible genesis", 2);
     run.prunes = run_has("pruning", 2);
     run.has_small_limits = run_has("small limits", 3);
     run.has_liars = run_has("liars", 3);
