@@ -1,0 +1,231 @@
+/* The queries with which a node explains outcomes, and permits reports. */
+#include "services/consensus/authority/observations.h"
+#include "tests/support/queue_rig.h"
+#include "tests/support/type_rig.h"
+
+#define KERNEL text("kernel")
+#define NOWHERE text("nowhere")
+
+/* All rights below the prefix, which is also its id. */
+static void grant(struct world *world, unsigned int actor, unsigned int subject, const char *prefix,
+                  uint64_t leases_max)
+{
+    const union event_payload payload = {
+        .CapabilityGranted = {.capability_id = text(prefix),
+                              .subject = actor_key(subject),
+                              .rights = {.n = 1, .items = {text("*/*")}},
+                              .resource_prefix = text(prefix),
+                              .leases_max = leases_max}};
+
+    EXPECT(world_do(world, actor, EVENT_CapabilityGranted, &payload), APPLIED);
+}
+
+START_TEST(an_unknown_namespace_is_empty)
+{
+    struct world *world = world_new();
+    const struct authority *state = world->authority;
+    const struct authority_question question = {NOWHERE, actor_key(0), EVENT_LeaseIssued, text("a"),
+                                                world->time_ms};
+
+    ck_assert(authority_has_space(state, KERNEL) && !authority_has_space(state, NOWHERE));
+    ck_assert(!authority_find_full_share(state, &question, NULL));
+    ck_assert(!authority_find_full_object_share(state, &question, NULL));
+    ck_assert(!authority_find_scope(state, &question, NULL));
+    ck_assert(!authority_key_name_at(state, NOWHERE, 0, NULL));
+    ck_assert_uint_eq(authority_count_versions(state, NOWHERE), 0);
+    ck_assert_uint_eq(
+        authority_list_places(state, &(struct queue_name){NOWHERE, text("a")}, NULL, 0), 0);
+    (void)world_apply(world);
+    const struct bundle_view *bundle = world_bundle_in(world, 0, "nowhere");
+    add_step(world, (struct step_wish){.name = "t.New", .object = "t/1"});
+    ck_assert(!authority_explain(state, NOWHERE, world->events[0], OUTCOME_NO_RIGHT, door.note));
+    EXPECT(authority_admit(state, bundle, world->height + 1).code, UNKNOWN_NAMESPACE);
+}
+END_TEST
+
+START_TEST(each_namespace_lists_its_own_roots)
+{
+    static const struct {
+        const char *space;
+        uint32_t n_roots;
+    } spaces[] = {{"kernel", 2}, {"payments", 1}, {"nowhere", 0}};
+    const struct world *world = world_new();
+    struct capability_view root;
+    uint32_t cursor = 0, n = 0;
+
+    for (; n < 4 && authority_next_root(world->authority, text(spaces[_i].space), &cursor, &root);
+         n++)
+        ck_assert(root.depth == 0 && span_eq(root.space, text(spaces[_i].space)));
+    ck_assert_uint_eq(n, spaces[_i].n_roots);
+}
+END_TEST
+
+START_TEST(an_event_has_a_schema_from_its_rules_on)
+{
+    struct world *world = world_new();
+
+    for (world->rules = 1; world->rules <= rules_known; world->rules++) {
+        (void)world_apply(world);
+        const struct hash digest = authority_schema_of(world->authority, EVENT_KeyNamed);
+        const struct hash of_none = authority_schema_of(world->authority, EVENT_NONE);
+        ck_assert_int_eq(hash_is_zero(&digest), world->rules < 4);
+        ck_assert(hash_is_zero(&of_none));
+    }
+}
+END_TEST
+
+START_TEST(an_event_leads_to_its_own_lease_or_the_one_in_its_way)
+{
+    struct world *world = world_new();
+    const struct bundle_view *bundle = world_bundle(world, 0);
+    const union event_payload first = issue_of("a", "first", 1000),
+                              second = issue_of("a", "second", 1000);
+    struct lease_view lease;
+
+    world_event(world, EVENT_LeaseIssued, &first);
+    world_event(world, EVENT_LeaseIssued, &second);
+    add_about(world, EVENT_LeaseReleased, "b", &bundle->id);
+    world_event(world, EVENT_CapabilityRevoked,
+                &(union event_payload){.CapabilityRevoked = {.capability_id = text("a")}});
+    world_raw(world, text("a"));
+    (void)world_apply(world);
+    for (uint32_t i = 0; i < 5; i++) {
+        ck_assert_int_eq(
+            authority_find_lease_at(world->authority, bundle, i, world->events[i], &lease), i < 2);
+        ck_assert(i >= 2 || span_eq(lease.holder, text("first")));
+    }
+}
+END_TEST
+
+/* Its place among all versions, or -1. */
+static int find_version(const struct world *world, const char *name, const char *definition)
+{
+    const struct version_choice choice = {KERNEL, text(name), digest_of(definition)};
+    struct version_view version;
+
+    return authority_find_version(world->authority, &choice, &version) ? (int)version.place : -1;
+}
+
+START_TEST(a_version_is_found_by_its_digest)
+{
+    struct world *world = world_new();
+    const char *wider = ORDER_WITH(200, "", ""),
+               *brief = "{'type':'t','steps':{'t.Put':{'to':'none'}}}";
+
+    EXPECT(do_register(world, 0, "a/", ORDER), APPLIED);
+    EXPECT(do_register(world, 0, "b/", ORDER), APPLIED);
+    EXPECT(do_register(world, 0, "b/", wider), APPLIED);
+    ck_assert_int_eq(find_version(world, "b/1", ORDER), 1);
+    ck_assert_int_eq(find_version(world, "", wider), 2);
+    ck_assert_int_eq(find_version(world, "a/1", wider), -1);
+    ck_assert_int_eq(find_version(world, "c/", wider), -1);
+    ck_assert_int_eq(find_version(world, "", brief), -1);
+
+    EXPECT(do_register(world, 0, "c/", brief), APPLIED);
+    EXPECT(DEFINE(world, "c/", "{'retired':true,'type':'t','steps':{'t.Put':{'to':'none'}}}",
+                  .breaking = 0),
+           APPLIED);
+    ck_assert_int_eq(find_version(world, "c/", brief), 3);
+    EXPECT(DEFINE(world, "c/", ORDER, .breaking = 0), APPLIED);
+    ck_assert_int_eq(find_version(world, "c/", brief), 3);
+}
+END_TEST
+
+START_TEST(a_note_is_about_the_outcome_that_the_event_got)
+{
+    struct world *world = world_new();
+    const char *forked = "{'type':'t','states':{'a':{},'b':{}},'steps':{'t.New':{'to':['a','b']}}}";
+
+    EXPECT(do_register(world, 0, "t/", forked), APPLIED);
+    EXPECT(do_grant(world, 0, "leases", 2, "lease/*"), APPLIED);
+    EXPECT(STEP(world, 2, "t.New", "t/1"), NO_RIGHT);
+    ck_assert_str_eq(door.note, "the step needs the right object/write");
+    EXPECT(STEP(world, 0, "t.New", "t/1"), STEP_WRONG_TARGET);
+    ck_assert_str_eq(door.note, "t/1 does not exist; from there, the step leads to \"a\" or \"b\"");
+    EXPECT(do_register(world, 0, "t/x", ORDER), SCHEMA_OVERLAPS);
+    ck_assert(!authority_explain(world->authority, KERNEL, world->events[0], OUTCOME_SCHEMA_INVALID,
+                                 door.note));
+    ck_assert(!authority_explain(world->authority, KERNEL, text("no event"), OUTCOME_SCHEMA_INVALID,
+                                 door.note));
+}
+END_TEST
+
+START_TEST(a_full_share_of_objects_names_its_limit)
+{
+    struct world *world = world_with((struct authority_limits){.objects = 4096});
+    struct authority_question question = {KERNEL, actor_key(2), EVENT_ObjectsChanged, text("a1"),
+                                          world->time_ms};
+    struct object_share_view share;
+    char name[16] = "a";
+    uint32_t n = 0;
+
+    grant(world, 0, 2, "b", 1);
+    grant(world, 0, 2, "a", 0);
+    grant(world, 0, 2, "c", 1);
+    ck_assert(!authority_find_full_object_share(world->authority, &question, &share));
+    while (EDIT(world, 2, put_of(name, 1)) == OUTCOME_APPLIED)
+        (void)snprintf(name, sizeof(name), "a%u", ++n);
+    ck_assert(authority_find_full_object_share(world->authority, &question, &share));
+    ck_assert(span_eq(share.id, text("a")) && share.limit == LIMIT_objects_max);
+    ck_assert_uint_eq(share.used, n);
+    question.actor = actor_key(9);
+    ck_assert(!authority_find_full_object_share(world->authority, &question, &share));
+}
+END_TEST
+
+static const struct {
+    const char *space;
+    unsigned int actor;
+    const char *ids[2], *denied;
+    uint64_t quota_mib;
+} reports[] = {
+    {"kernel", 0, {"a", "z"}, NULL, 0},
+    {"kernel", 2, {"a", "a1"}, NULL, 8},
+    {"kernel", 2, {"ab", "ab1"}, NULL, 12},   /* the larger of two quotas, */
+    {"kernel", 2, {"abc", "abc1"}, NULL, 12}, /* whichever came first */
+    {"kernel", 2, {"a", "b"}, NULL, 4},       /* the smallest that an item needs */
+    {"kernel", 2, {"b", "a"}, NULL, 4},
+    {"kernel", 3, {"b1", "b1"}, NULL, 4}, /* its granter's */
+    {"kernel", 3, {"b2", "b2"}, NULL, 2},
+    {"kernel", 2, {"a", "z"}, "z", 0},
+    {"kernel", 9, {"a", "b"}, "a", 0},
+    {"nowhere", 0, {"a", "b"}, "a", 0},
+};
+
+START_TEST(a_report_needs_a_right_for_each_item)
+{
+    struct world *world = world_new();
+    uint8_t bytes[2][128];
+    struct span items[2];
+    const struct wire_signed_report report = {.actor = actor_key(reports[_i].actor),
+                                              .space = text(reports[_i].space),
+                                              .items = {.n = 2, .items = items}};
+
+    grant(world, 0, 2, "a", 4);
+    grant(world, 0, 2, "ab", 6);
+    grant(world, 0, 2, "abc", 5);
+    grant(world, 0, 2, "b", 2);
+    grant(world, 2, 3, "b1", 0);
+    grant(world, 2, 3, "b2", 1);
+    for (size_t i = 0; i < N_ELEMENTS(items); i++) {
+        const struct wire_reported item = {.op = REPORT_PUT, .id = text(reports[_i].ids[i])};
+        items[i] = span_of(bytes[i], wire_encode(WIRE_reported, &item, bytes[i], sizeof(bytes[i])));
+    }
+    const struct report_permit permit =
+        observations_permit(world->authority, &report, world->time_ms);
+    ck_assert_int_eq(permit.is_allowed, reports[_i].denied == NULL);
+    ck_assert(reports[_i].denied == NULL || span_eq(permit.denied.id, text(reports[_i].denied)));
+    ck_assert_uint_eq(permit.quota, reports[_i].quota_mib * MIB);
+}
+END_TEST
+
+UNIT_MAIN("query", NULL, worlds_end, {
+    tcase_add_test(tc, an_unknown_namespace_is_empty);
+    tcase_add_loop_test(tc, each_namespace_lists_its_own_roots, 0, 3);
+    tcase_add_test(tc, an_event_has_a_schema_from_its_rules_on);
+    tcase_add_test(tc, an_event_leads_to_its_own_lease_or_the_one_in_its_way);
+    tcase_add_test(tc, a_version_is_found_by_its_digest);
+    tcase_add_test(tc, a_note_is_about_the_outcome_that_the_event_got);
+    tcase_add_test(tc, a_full_share_of_objects_names_its_limit);
+    tcase_add_loop_test(tc, a_report_needs_a_right_for_each_item, 0, N_ELEMENTS(reports));
+})
