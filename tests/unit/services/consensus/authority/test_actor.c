@@ -164,10 +164,24 @@ START_TEST(a_delegate_that_filled_its_share_is_in_nobodys_way)
 }
 END_TEST
 
+START_TEST(all_delegates_together_give_a_key_256_capabilities)
+{
+    struct world *world = world_new();
+
+    /* A delegate's own capability is not among those that it has given. */
+    for (unsigned int actor = 2; actor <= 10; actor++) {
+        ck_assert_int_eq(do_grant(world, 0, (char[]){(char)('a' + actor), 0}, actor, "*/*"),
+                         OUTCOME_APPLIED);
+        ck_assert_uint_eq(grant_many(world, actor, 2), actor < 10 ? 32 : 0);
+    }
+}
+END_TEST
+
 UNIT_MAIN("actor", NULL, worlds_end, {
     tcase_add_test(tc, each_giver_has_places_of_its_own);
     tcase_add_test(tc, an_actor_goes_with_its_last_capability);
     tcase_add_test(tc, a_share_of_actors_counts_all_below);
     tcase_add_test(tc, an_ended_tree_gives_its_actors_back_at_once);
     tcase_add_test(tc, a_delegate_that_filled_its_share_is_in_nobodys_way);
+    tcase_add_test(tc, all_delegates_together_give_a_key_256_capabilities);
 })

@@ -239,6 +239,22 @@ START_TEST(a_new_root_ends_all_delegations_at_once_and_marks_them_in_steps)
 }
 END_TEST
 
+START_TEST(no_limit_of_genesis_exceeds_its_highest_value)
+{
+    const struct authority_limits limits[] = {
+        {.leases = limit_info(LIMIT_leases_max)->highest + 1},
+        {.capabilities = limit_info(LIMIT_capabilities_max)->highest + 1},
+        {.actors = limit_info(LIMIT_actors_max)->highest + 1},
+        {.objects = limit_info(LIMIT_objects_max)->highest + 1},
+        {.object_cells = limit_info(LIMIT_object_cells_max)->highest + 1},
+        {.expiry_heights_max = BUNDLE_EXPIRY_HEIGHTS_MAX + 1},
+    };
+
+    for (size_t i = 0; i < N_ELEMENTS(limits); i++)
+        ck_assert_uint_eq(execution_size(&limits[i]), 0);
+}
+END_TEST
+
 UNIT_MAIN("limit", NULL, worlds_end, {
     tcase_set_timeout(tc, 120);
     tcase_add_test(tc, the_roots_shares_and_the_waiters_follow_the_leases);
@@ -248,4 +264,5 @@ UNIT_MAIN("limit", NULL, worlds_end, {
     tcase_add_test(tc, a_raise_during_a_search_loses_no_lease);
     tcase_add_test(tc, a_revocation_is_in_force_for_all_holders_in_its_own_block);
     tcase_add_test(tc, a_new_root_ends_all_delegations_at_once_and_marks_them_in_steps);
+    tcase_add_test(tc, no_limit_of_genesis_exceeds_its_highest_value);
 })

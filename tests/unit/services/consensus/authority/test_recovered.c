@@ -196,6 +196,39 @@ START_TEST(only_the_last_recovery_on_a_block_counts)
 }
 END_TEST
 
+START_TEST(a_recovered_lease_gets_no_grace)
+{
+    struct world *world = world_of_validators(4);
+    const struct lease_view before = issue(world, "a");
+    const union event_payload renewal = {
+        .LeaseRenewed = {.resource = text("a"), .lease_id = before.id, .ttl_ms = TTL_MS}};
+
+    ck_assert_int_eq(world_do(world, 0, EVENT_LeaseRenewedWithGrace, &renewal), OUTCOME_APPLIED);
+    ck_assert(!authority_is_lease_recovered(world->authority, &before));
+    recover(world);
+    ck_assert_int_eq(world_do(world, 0, EVENT_LeaseRenewedWithGrace, &renewal), OUTCOME_LEASE_LOST);
+    ck_assert(authority_is_lease_recovered(world->authority, &before));
+    world->time_ms += TTL_MS;
+    ck_assert_int_eq(do_issue(world, 1, "a", TTL_MS), OUTCOME_APPLIED);
+}
+END_TEST
+
+START_TEST(only_the_newest_eras_are_listed)
+{
+    struct world *world = world_of_validators(4);
+    static struct eras eras;
+
+    for (uint32_t n = 1; n <= TOKEN_ERAS_MAX + 2; n++) {
+        recover(world);
+        world->time_ms++;
+        (void)world_apply(world);
+        authority_list_eras(world->authority, text("kernel"), &eras);
+        ck_assert_uint_eq(eras.n, n <= TOKEN_ERAS_MAX ? n + 1 : TOKEN_ERAS_MAX);
+        ck_assert_uint_eq(eras.list[eras.n - 1].offset, world->time_ms * 1000);
+    }
+}
+END_TEST
+
 UNIT_MAIN("recovered", NULL, worlds_end, {
     tcase_add_test(tc, tokens_jump_to_the_time_of_the_first_block);
     tcase_add_test(tc, the_offset_is_under_the_root);
@@ -205,4 +238,6 @@ UNIT_MAIN("recovered", NULL, worlds_end, {
     tcase_add_test(tc, a_token_leads_to_its_record);
     tcase_add_test(tc, members_are_seated_from_the_proof_alone);
     tcase_add_test(tc, only_the_last_recovery_on_a_block_counts);
+    tcase_add_test(tc, a_recovered_lease_gets_no_grace);
+    tcase_add_test(tc, only_the_newest_eras_are_listed);
 })

@@ -524,6 +524,24 @@ START_TEST(a_damaged_entry_is_refused_or_harmless)
 }
 END_TEST
 
+START_TEST(a_rewind_leaves_an_overdue_state_overdue)
+{
+    struct world *world = world_of_types();
+
+    world_watcher.block = NULL;
+    add_for_all(world, "shop.Placed", "{'cents':5}");
+    (void)world_apply(world);
+    world->time_ms += 1000;
+    const union event_payload rewind = {.ParameterChanged = {text(PARAMETER_REWIND), 1,
+                                                             world->time_ms + SOON_MS,
+                                                             approved_by_validators(3)}};
+    EXPECT(change(world, EVENT_ParameterChanged, &rewind), APPLIED);
+    world->time_ms -= 500;
+    add_for_all(world, "shop.Paid", NULL);
+    ck_assert_uint_eq(world_apply(world)->n_applied, 0);
+}
+END_TEST
+
 UNIT_MAIN("step", NULL, worlds_end, {
     tcase_add_test(tc, a_rejection_names_the_field_or_the_state);
     tcase_add_test(tc, rights_are_delegated_and_narrowed_as_text);
@@ -541,4 +559,5 @@ UNIT_MAIN("step", NULL, worlds_end, {
     tcase_add_test(tc, a_new_version_needs_the_present_k);
     tcase_add_test(tc, a_damaged_entry_is_refused_or_harmless);
     tcase_add_loop_test(tc, watchers_and_restored_states_follow_random_steps, 0, 4);
+    tcase_add_test(tc, a_rewind_leaves_an_overdue_state_overdue);
 })

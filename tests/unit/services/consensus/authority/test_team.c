@@ -295,6 +295,28 @@ START_TEST(consents_and_proposals_end_with_a_retired_type)
 }
 END_TEST
 
+START_TEST(a_delegate_leaves_as_many_names_as_it_has)
+{
+    struct world *world = world_of_team(RULES_TEAMS);
+    union event_payload payload = {.KeyNamed = {actor_key(99), text("n")}};
+
+    (void)world_bundle(world, 0);
+    for (uint16_t i = 0; i < 1024 - 5; i++) {
+        memcpy(&payload.KeyNamed.subject.b[1], &i, sizeof(i));
+        world_event(world, EVENT_KeyNamed, &payload);
+    }
+    ck_assert_uint_eq(world_apply(world)->n_applied, 1024 - 5);
+    for (unsigned int i = 0; i < 3; i++) {
+        EXPECT(do_grant(world, 6, (char[]){(char)('a' + i), 0}, 10 + i, "key/*"), APPLIED);
+        ck_assert_int_eq(name(world, 6, 10 + i, "n"), i < 2 ? OUTCOME_APPLIED : OUTCOME_NAMES_FULL);
+    }
+    for (unsigned int i = 0; i < 4; i++)
+        ck_assert_int_eq(name(world, 0, 20 + i, "n"), i < 3 ? OUTCOME_APPLIED : OUTCOME_NAMES_FULL);
+    EXPECT(name(world, 6, 10, "another"), APPLIED);
+    EXPECT(name(world, 6, 12, ""), APPLIED);
+}
+END_TEST
+
 UNIT_MAIN("team", NULL, worlds_end, {
     tcase_add_test(tc, a_revoked_approver_neither_votes_nor_consents);
     tcase_add_loop_test(tc, an_unused_approval_loses_the_yes_however_the_capability_ends, 0, 4);
@@ -306,4 +328,5 @@ UNIT_MAIN("team", NULL, worlds_end, {
     tcase_add_test(tc, a_step_pays_for_its_passes);
     tcase_add_test(tc, a_name_comes_from_above);
     tcase_add_test(tc, consents_and_proposals_end_with_a_retired_type);
+    tcase_add_test(tc, a_delegate_leaves_as_many_names_as_it_has);
 })
