@@ -12,6 +12,9 @@
 
 /* For each stage after the faults have ended. The longest pause between retries is a minute. */
 #define PROGRESS_US (150 * SECOND)
+/* One-way trips in a worker's last two steps. The longest step is an approval with four votes, each
+ * of which opens a session. */
+#define WORKER_TRIPS_MAX 600u
 
 struct run run;
 
@@ -156,7 +159,7 @@ void *run_main(void *unused)
     await_nodes(true);
 
     enter_phase(PHASE_CALM, "all nodes have caught up");
-    workers_finish(true_us + PROGRESS_US + 100 * run.far_us);
+    workers_finish(true_us + PROGRESS_US + WORKER_TRIPS_MAX * run.far_us);
     if (run_has("last power cut", 4))
         faults_cut_all_power();
     await_nodes(true);
