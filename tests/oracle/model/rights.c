@@ -4,7 +4,7 @@
 #include "tests/oracle/model/attempt.h"
 
 /* Returns what precedes the separator, and leaves in *text what follows it. */
-static struct span cut(struct span *text, char separator)
+static struct span cut(struct span *text, uint8_t separator)
 {
     struct span head = span_of(text->data, 0);
 
