@@ -39,6 +39,9 @@ has 'Größe \xe2\x80\xae'
 expect 0 apm2 approval watch --once --key bob.pem
 prints ''
 
+expect 77 apm2 capability revoke root/kernel
+[[ $(<"$WORK/said") != *'ends the vote'* ]] || fail "a root cannot be revoked, but: $(<"$WORK/said")"
+
 # Bob leaves, and keeps his capability for the other policy.
 expect 0 apm2 approval check
 expect 0 apm2 capability revoke "$(capability_of 'Björn Ås')"

@@ -45,6 +45,14 @@ static bool ends(const struct revocation *revocation, const char *id)
     return strcmp(id, revocation->id) == 0;
 }
 
+/* Such a revocation is rejected, and so ends no vote. */
+static bool is_of_root(const struct revocation *revocation)
+{
+    const json_t *row = row_of(revocation, revocation->id);
+
+    return row != NULL && json_u64(row, "depth") == 0;
+}
+
 /* Where a vote rests on no single capability, this revocation need not end it. */
 static void warn_if_unbound(const struct revocation *revocation, const json_t *policy,
                             const json_t *voter)
@@ -103,7 +111,7 @@ enum apm_err policy_warn_of_revocation(const struct invocation *invocation, cons
                       "apm2: note: the policies could not be checked for this capability: %s\n",
                       unread.message);
     const json_t *policies = json_object_get(body, "policies");
-    for (size_t i = 0; i < json_array_size(policies); i++)
+    for (size_t i = 0; i < json_array_size(policies) && !is_of_root(&revocation); i++)
         is_doubtful |= leaves_too_few(&revocation, json_array_get(policies, i));
     json_decref(body);
     json_decref(revocation.rows);
