@@ -178,6 +178,7 @@ bool clients_admit_connection(struct clients *clients, const struct client_ref *
         when_full != WHEN_FULL_REFUSE)
         return true;
     metric_add(clients->env->metrics, METRIC_busy_total, LABEL_connections, 1);
-    LOG_WARN("client_refused", F_STR("why", "client_connections_max is reached"));
+    LOG_WARN("client_refused", F_STR("why", "client_connections_max is reached"),
+             F_HEX("actor", span_of(actor->b, sizeof(actor->b))));
     return false;
 }

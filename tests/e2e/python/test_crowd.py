@@ -83,7 +83,8 @@ class Crowd(Case):
             told.update(zip(unanswered, pool.map(put, unanswered), strict=True))
         self.assertEqual(set(told.values()), {("BUSY", True)}, set(told.values()))
         self.assertIn("client_connections_max", self.remote_error("object", "put", self.name, "1"))
-        self.assertIn("event=client_refused", (CLUSTER / "n1/log/consensus.log").read_text())
+        log = (CLUSTER / "n1/log/consensus.log").read_text()
+        self.assertRegex(log, r"event=client_refused .* actor=[0-9a-f]{64}")
         command("lease", "renew", self.name, "--ttl", "1h", "--timeout", "30s")
         for lease in leases:
             lease.check()
