@@ -55,7 +55,8 @@ static enum apm_err set_parameter(struct genesis_choices *parameters, const char
 
     if (value == NULL)
         return command_fail(error, APM_ERR_USAGE,
-                            "--parameter: genesis has no parameter \"%.*s\" (see its file)",
+                            "--parameter: genesis has no parameter \"%.*s\"; "
+                            "docs/reference/settings.md lists them",
                             (int)(digits - text), text);
     if (*digits == 0 || !quantity_read(digits + 1, no_units, &number) || number < bounds.min ||
         number > bounds.max)
