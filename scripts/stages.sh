@@ -308,6 +308,10 @@ begin_stages() {
     for name in "${stages[@]}"; do
         if [[ -z $name || -z ${minutes_of[$name]-} ]]; then
             sed -n '2,/^set/{/shellcheck disable/d; /^#/s/^# \?//p}' "$program" >&2
+            if [[ $name == --help || $name == -h ]]; then
+                printf '\nThe names: %s\n' "${all_stages[*]}" >&2
+                exit 0
+            fi
             printf '\n%s: "%s" is not one of: %s\n' "$me" "$name" "${all_stages[*]}" >&2
             exit 64
         fi
