@@ -51,6 +51,7 @@ static const struct {
     {"lp", PERMIT_ORDER, 0}, {"r", PERMIT_ORDER, 0},   {"lL", PERMIT_ORDER, 0},
     {"L", PERMIT_NONE, 0},   {"PSLu", PERMIT_NONE, 0}, {"lLP", PERMIT_SOME, 2},
     {"pS", PERMIT_SOME, 1},  {"pu", PERMIT_SOME, 1},   {"Lr", PERMIT_SOME, 0},
+    {"lPL", PERMIT_SOME, 1}, {"lPS", PERMIT_SOME, 1},  {"LLr", PERMIT_SOME, 0},
 };
 
 START_TEST(only_a_right_lets_content_in)
