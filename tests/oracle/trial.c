@@ -6,6 +6,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/ledger/records.h"
 #include "services/consensus/authority/permit.h"
+#include "services/consensus/authority/row_walk.h"
 #include "tests/oracle/trial.h"
 #include "tests/support/state_bytes.h"
 
@@ -71,6 +72,19 @@ static struct span save(const struct execution *execution)
     return codec_end(&codec) == NULL ? model_copy(state_bytes_span(&bytes)) : NO_NAME;
 }
 
+/* A saved state has no history, so lists of the blocks before it have to be refused. */
+static const char *check_forgotten(const struct trial *trial)
+{
+    const struct authority *authority = execution_authority(trial->restored);
+    const struct object_search before = {.space = span_of_text("kernel"),
+                                         .height = trial->restored_height - 1};
+
+    if (before.height > 0 && (authority_remembers(authority, before.height, trial->height) ||
+                              authority_remembers_objects(authority, &before, trial->height)))
+        return "a restored state claims to know an earlier block";
+    return NULL;
+}
+
 static const char *restore(struct trial *trial)
 {
     struct span left = save(trial->execution);
@@ -86,6 +100,7 @@ static const char *restore(struct trial *trial)
     trial->restored_height = trial->height;
     if (codec_end(&codec) != NULL)
         return mem_printf("the saved state cannot be loaded: %s", codec.fault);
+    EXPECT_SAME(check_forgotten(trial));
     return compare_state(trial_model(trial), execution_authority(trial->restored));
 }
 
@@ -105,6 +120,7 @@ static const char *follow_with_restored(struct trial *trial, const struct model_
         second = execution_go_on(trial->restored, 2);
     if (!hash_eq(&first->state_root, &second->state_root))
         return "a restored state reaches another root";
+    EXPECT_SAME(check_forgotten(trial));
     return draw_one_in(&draw, 4) ? trial_ask(trial, trial->restored, draw) : NULL;
 }
 
