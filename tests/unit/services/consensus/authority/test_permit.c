@@ -58,7 +58,7 @@ START_TEST(only_a_right_lets_content_in)
 {
     struct world *world = tenant_world(rules_known);
     const struct bundle_view *bundle = world_bundle(world, TENANT);
-    struct permit permit;
+    struct permit permit = {.position = UINT32_MAX};
 
     for (const char *kind = bundles[_i].events; *kind != 0; kind++)
         add_event(world, *kind);
