@@ -40,7 +40,7 @@ expect 0 apm2 approval watch --once --key bob.pem
 prints ''
 
 expect 77 apm2 capability revoke root/kernel
-[[ $(<"$WORK/said") != *'ends the vote'* ]] || fail "a root cannot be revoked, but: $(<"$WORK/said")"
+[[ $(<"$WORK/said") != *'ends the vote'* ]] || fail "a root stays, but: $(<"$WORK/said")"
 
 # Bob leaves, and keeps his capability for the other policy.
 expect 0 apm2 approval check
