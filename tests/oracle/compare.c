@@ -4,6 +4,7 @@
 #include "services/consensus/authority/queue_query.h"
 #include "services/consensus/authority/row_walk.h"
 #include "tests/oracle/compare.h"
+#include "tests/oracle/model/attempt.h"
 
 const char *compare_numbers(struct span name, const char *what, uint64_t product, uint64_t model)
 {
@@ -33,6 +34,15 @@ static const char *compare_row(const struct row *shown, const struct row *due, b
     return NULL;
 }
 
+/* Such a lease may gain or lose an heir later, and a list of this block is then refused. */
+static bool has_unsettled_lease(const struct model *model)
+{
+    EACH (lease, model->leases)
+        if (model_is_unsettled(model, lease))
+            return true;
+    return false;
+}
+
 const char *compare_rows(const struct model *model, const struct authority *authority,
                          struct row_question question)
 {
@@ -53,6 +63,8 @@ const char *compare_rows(const struct model *model, const struct authority *auth
         row_walk_begin(&walk, authority, &search, ROW_WALK_SLOTS);
     while (row_walk_next(&walk, &shown)) {
         struct row judged = shown, *same = due;
+        if (walk.has_failed)
+            return has_unsettled_lease(model) ? NULL : "the list is refused";
         row_judge_time(&judged, model->time_ms);
         if (row_is_over(&judged))
             continue;

@@ -5,6 +5,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/ledger/records.h"
+#include "common/pure/object/object_edit.h"
 #include "services/consensus/authority/permit.h"
 #include "services/consensus/authority/row_walk.h"
 #include "tests/oracle/trial.h"
@@ -147,6 +148,25 @@ static struct forecast make_forecast(const struct trial *trial, const struct tri
                                                     block->time_ms, &next)};
 }
 
+static bool expects_range(const struct bundle_view *bundle)
+{
+    static struct object_edits edits;
+    union event_payload payload;
+    struct wire_event event;
+    struct span bytes;
+
+    MUST(blobs_next(&bundle->events, &(size_t){0}, &bytes) &&
+         wire_decode_as(WIRE_event, bytes, &event) == WIRE_OK);
+    if (event_payload_decode(event_type_of(event.type), event.payload, &payload).verdict !=
+        PAYLOAD_OK)
+        return false;
+    object_edits_reopen(payload.ObjectsChanged.changes, &edits);
+    for (uint32_t i = 0; i < edits.n; i++)
+        if (edits.list[i].action == OBJECT_EXPECT_RANGE)
+            return true;
+    return false;
+}
+
 static const char *compare_forecast(const struct trial *trial, const struct trial_block *block,
                                     struct forecast said)
 {
@@ -158,13 +178,18 @@ static const char *compare_forecast(const struct trial *trial, const struct tria
     /* These two also give NO_RIGHT for the capability that they name. */
     const bool names_capability =
         type == EVENT_CapabilityRevoked || type == EVENT_CapabilityDelegated;
+    /* Before ordering, an expected range needs its right under all rules. */
+    const bool is_stricter = type == EVENT_ObjectsChanged && !hash_is_zero(&first->bundle) &&
+                             trial_model(trial)->rules < 4 && said.of_rights == OUTCOME_NO_RIGHT &&
+                             expects_range(block->bundles);
 
     /* Whatever has ended at the beginning of the block may have changed the outcome. */
     if (hash_is_zero(&first->bundle) || trial->models[trial->height - 1]->time_ms != block->time_ms)
         return NULL;
     if (said.of_admission != OUTCOME_APPLIED || is_malformed)
         EXPECT_EQUAL(first->type, said.of_admission, due);
-    else if (due == OUTCOME_APPLIED || (due == OUTCOME_NO_RIGHT && !names_capability))
+    else if ((due == OUTCOME_APPLIED && !is_stricter) ||
+             (due == OUTCOME_NO_RIGHT && !names_capability))
         EXPECT_EQUAL(first->type, said.of_rights, due);
     else if (due == OUTCOME_VOTE_NOT_APPROVER || due == OUTCOME_VOTE_REVOKED ||
              due == OUTCOME_NAME_NOT_ALLOWED)
