@@ -334,17 +334,36 @@ static bool is_live(const struct authority *authority, uint32_t slot, const void
     return !authority->capabilities[slot].has_ended;
 }
 
-uint32_t authority_branch_of(const struct authority *authority, const struct key *key)
+static bool is_live_branch(const struct authority *authority, uint32_t slot, const void *context)
 {
-    uint32_t actor = actor_find(authority, key);
+    return is_live(authority, slot, context) && authority->capabilities[slot].branch == slot;
+}
+
+/* Among namespaces the oldest counts, so that a gift in another one changes nothing. */
+static uint32_t choose_in_all_spaces(const struct authority *authority, uint32_t actor,
+                                     payer_test *test)
+{
+    const struct capability *all = authority->capabilities;
+    uint32_t oldest = SLOT_NONE;
 
     for (uint32_t space = 0; actor != SLOT_NONE && space < authority->n_spaces; space++) {
-        uint32_t first = actor_first(authority, actor, space);
-        uint32_t slot = payer_choose(authority, first, is_live, NULL);
-        if (slot != SLOT_NONE)
-            return authority->capabilities[slot].branch;
+        const uint32_t slot =
+            payer_choose(authority, actor_first(authority, actor, space), test, NULL);
+        if (slot != SLOT_NONE && (oldest == SLOT_NONE || all[slot].number < all[oldest].number))
+            oldest = slot;
     }
-    return UINT32_MAX;
+    return oldest;
+}
+
+uint32_t authority_branch_of(const struct authority *authority, const struct key *key)
+{
+    const struct capability *all = authority->capabilities;
+    const uint32_t payer = choose_in_all_spaces(authority, actor_find(authority, key), is_live);
+
+    if (payer == SLOT_NONE)
+        return UINT32_MAX;
+    /* A delegate has one number, however many capabilities it has got from roots. */
+    return choose_in_all_spaces(authority, all[all[payer].branch].subject, is_live_branch);
 }
 
 const struct changeable_parameters *authority_parameters(const struct authority *authority)

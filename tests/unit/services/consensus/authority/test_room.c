@@ -26,6 +26,13 @@ static uint32_t take_leases(struct world *world, unsigned int actor, enum outcom
     }
 }
 
+static uint32_t tenant_of(const struct world *world, unsigned int actor)
+{
+    const struct key key = actor_key(actor);
+
+    return authority_branch_of(world->authority, &key);
+}
+
 /* Of 60 leases 30 belong to the three roots, 10 to each, so that root-a may take 40. */
 START_TEST(a_delegate_leaves_leases_to_its_root_and_that_to_the_others)
 {
@@ -305,6 +312,34 @@ START_TEST(a_gift_from_below_changes_neither_scope_nor_branch_until_it_pays)
 }
 END_TEST
 
+START_TEST(a_gift_in_another_namespace_does_not_change_the_tenant)
+{
+    struct world *world = world_new();
+    union event_payload grant = {
+        .CapabilityGranted = {.capability_id = text("own"), .subject = actor_key(2)}};
+    add_rights(&grant.CapabilityGranted.rights, "*/*");
+    ck_assert_int_eq(world_do_in(world, "payments", 0, EVENT_CapabilityGranted, &grant),
+                     OUTCOME_APPLIED);
+    GRANT(world, 0, "giver", 3);
+    GRANT(world, 3, "gift", 2);
+
+    ck_assert_uint_ne(tenant_of(world, 2), tenant_of(world, 3));
+}
+END_TEST
+
+START_TEST(a_delegate_with_two_capabilities_is_one_tenant)
+{
+    struct world *world = world_new();
+    GRANT(world, 0, "first", 2);
+    GRANT(world, 0, "second", 2);
+    ck_assert_int_eq(do_delegate(world, (struct delegation){2, "second", "below", 3, "*/*"}),
+                     OUTCOME_APPLIED);
+
+    ck_assert_uint_eq(tenant_of(world, 3), tenant_of(world, 2));
+    ck_assert_uint_ne(tenant_of(world, 3), tenant_of(world, 0));
+}
+END_TEST
+
 UNIT_MAIN("room", NULL, worlds_end, {
     tcase_add_test(tc, a_delegate_leaves_leases_to_its_root_and_that_to_the_others);
     tcase_add_loop_test(tc, a_delegate_leaves_places_for_capabilities_and_actors, 0, 2);
@@ -314,4 +349,6 @@ UNIT_MAIN("room", NULL, worlds_end, {
     tcase_add_loop_test(tc, released_leases_do_not_pile_up, 1, RULES_PROMPT_CLEANUP + 1);
     tcase_add_test(tc, the_next_session_has_the_room_of_the_last);
     tcase_add_test(tc, a_gift_from_below_changes_neither_scope_nor_branch_until_it_pays);
+    tcase_add_test(tc, a_gift_in_another_namespace_does_not_change_the_tenant);
+    tcase_add_test(tc, a_delegate_with_two_capabilities_is_one_tenant);
 })
