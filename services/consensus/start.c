@@ -265,6 +265,7 @@ static void keep_bodies(struct node *node, const struct store_block *block)
             .origin = node->roster.members->cards[node->roster.self].key,
             .is_from_peer = true,
             .actor = view.body.actor,
+            .tenant = UINT32_MAX, /* the state is not loaded yet */
             .nonce = view.body.nonce,
             .cost = bundle_cost(&view, node->roster.genesis->parameters.block_cost_max),
             .is_config = view.is_config,

@@ -63,6 +63,7 @@ static inline struct mempool_item item_of(uint32_t number)
         .id = id_of(number),
         .origin = key_of(number),
         .actor = key_of(number),
+        .tenant = number,
         .nonce = number,
         .expiry_height = 100,
         .received_ms = 1000 + number,
@@ -130,7 +131,8 @@ static inline struct mempool_pending pending_on(const char *chain)
     return pending;
 }
 
-static const struct mempool_budget plenty = {BLOCK_BUNDLES_MAX, BLOCK_BYTES_MAX, BLOCK_COST_MAX, 1};
+static const struct mempool_budget plenty = {BLOCK_BUNDLES_MAX, BLOCK_BYTES_MAX, BLOCK_COST_MAX, 1,
+                                             99};
 
 static inline void expect_pick(const char *chain, const struct mempool_budget *budget,
                                const char *want)
@@ -139,7 +141,8 @@ static inline void expect_pick(const char *chain, const struct mempool_budget *b
     uint32_t n = 0;
     for (; chain[n] != 0; n++)
         blocks[n] = block_of(chain[n]);
-    uint32_t n_picked = mempool_pick(pool, &(struct mempool_chain){blocks, n}, budget, picked);
+    uint32_t n_picked =
+        mempool_pick(pool, &(struct mempool_chain){blocks, n}, budget, NULL, picked);
     ck_assert_msg(n_picked == ids_of(want, wanted), "on \"%s\": %u, want %s", chain, n_picked,
                   want);
     for (uint32_t i = 0; i < n_picked; i++)

@@ -65,6 +65,11 @@ static enum when_full when_full(const struct bundle_view *bundle)
     return bundle_only_keeps_or_ends_leases(bundle) ? WHEN_FULL_SERVE : WHEN_FULL_REFUSE;
 }
 
+static uint32_t tenant_of(const struct clients *clients, const struct bundle_view *bundle)
+{
+    return authority_branch_of(replica_authority_now(clients->replica), &bundle->body.actor);
+}
+
 enum mempool_verdict clients_add(struct clients *clients, const struct verify_job *job)
 {
     struct mempool_item item = {
@@ -73,6 +78,7 @@ enum mempool_verdict clients_add(struct clients *clients, const struct verify_jo
         .origin = job->origin,
         .is_from_peer = job->from == VERIFY_VALIDATOR,
         .actor = job->bundle.body.actor,
+        .tenant = tenant_of(clients, &job->bundle),
         .nonce = job->bundle.body.nonce,
         .cost = bundle_cost(&job->bundle, clients->roster->genesis->parameters.block_cost_max),
         .is_config = job->bundle.is_config,
@@ -86,7 +92,7 @@ enum mempool_verdict clients_add(struct clients *clients, const struct verify_jo
 
 static enum metric_label busy_label(enum mempool_verdict verdict)
 {
-    if (verdict == MEMPOOL_BUSY_ACTOR)
+    if (verdict == MEMPOOL_BUSY_ACTOR || verdict == MEMPOOL_BUSY_TENANT)
         return LABEL_actor_quota;
     if (verdict == MEMPOOL_BUSY_LEDGER)
         return LABEL_ledger_quota;
@@ -267,6 +273,7 @@ static void check_bundle(struct clients *clients, struct waiter *waiter, const s
         clients->mempool, &(struct mempool_item){.body = job.body,
                                                  .origin = job.origin,
                                                  .actor = job.actor,
+                                                 .tenant = tenant_of(clients, &bundle),
                                                  .is_renewal = bundle_only_renews(&bundle)});
     if (room == MEMPOOL_ADDED && verify_pool_submit(clients->verify_pool, &job) == APM_OK)
         return;

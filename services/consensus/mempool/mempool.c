@@ -61,8 +61,12 @@ struct mempool *mempool_new(const struct mempool_limits *limits, const struct de
     pool->last_id->hash = slot_index_hash(&pool->index, &pool->last_id->id);
     mempool_shares_init(&pool->origins, live_max, seed);
     mempool_shares_init(&pool->actors, live_max, seed);
+    mempool_shares_init(&pool->tenants, live_max, seed);
     pool->debts = debts;
-    pool->turns = mem_new(live_max, sizeof(*pool->turns));
+    pool->turns.of_keys = mem_new(live_max, sizeof(*pool->turns.of_keys));
+    pool->turns.of_tenants = mem_new(live_max, sizeof(*pool->turns.of_tenants));
+    pool->turns.queue.requests = mem_new(live_max, sizeof(struct fair_request));
+    pool->turns.queue.sorted = mem_new(live_max, sizeof(struct fair_request *));
 
     pool->live = pool->committed = (struct list){SLOT_NONE, SLOT_NONE};
     pool->first_unsent = SLOT_NONE;
@@ -93,10 +97,14 @@ void mempool_destroy(struct mempool **pool)
         body_unref(&it->entries[at].body);
     mempool_shares_release(&it->origins);
     mempool_shares_release(&it->actors);
+    mempool_shares_release(&it->tenants);
     free(it->index.config.links);
     free(it->last_id);
     free(it->listed);
-    free(it->turns);
+    free(it->turns.of_keys);
+    free(it->turns.of_tenants);
+    free(it->turns.queue.requests);
+    free(it->turns.queue.sorted);
     free(it->entries);
     free(it);
 }
@@ -150,6 +158,9 @@ const char *mempool_verdict_text(enum mempool_verdict verdict)
         return "too much from this connection is waiting: send more when outcomes have come";
     case MEMPOOL_BUSY_ACTOR:
         return "too much that this key signed is waiting: send more when outcomes have come";
+    case MEMPOOL_BUSY_TENANT:
+        return "too much from the keys of this delegate is waiting: send more when outcomes have "
+               "come";
     case MEMPOOL_BUSY_LEDGER:
         return "the signing key's hourly share of the ledger is used up: try again in a "
                "minute, or have ledger_per_actor raised on every node";
@@ -290,12 +301,16 @@ struct body *mempool_body(const struct mempool *pool, const struct hash *id)
 
 static struct mempool_item item_of(const struct mempool *pool, const struct mempool_entry *entry)
 {
+    uint32_t tenant;
+
+    memcpy(&tenant, pool->tenants.list[entry->tenant].key.b, sizeof(tenant));
     return (struct mempool_item){
         .id = entry->id,
         .body = entry->body,
         .origin = pool->origins.list[entry->origin].key,
         .is_from_peer = entry->is_from_peer,
         .actor = pool->actors.list[entry->actor].key,
+        .tenant = tenant,
         .nonce = entry->nonce,
         .cost = entry->cost,
         .is_config = entry->is_config,

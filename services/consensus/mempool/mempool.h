@@ -17,8 +17,8 @@
  * Each validator has a part of the room for what it takes from clients, and that part is as large
  * at every other validator. So honest ones hold the same bundles, however many are refused.
  *
- * Order is the order of arrival. Nothing costs more than O(1) a bundle, except that
- * pick and pending step over the bundles held by ancestors.
+ * Nothing costs more than O(1) a bundle, except that pending steps over the bundles held by
+ * ancestors, and that pick visits all and sorts those at the front of each key's queue.
  */
 #ifndef APM2_MEMPOOL_H
 #define APM2_MEMPOOL_H
@@ -72,10 +72,11 @@ struct mempool_item {
     struct key origin;
     bool is_from_peer;
     struct key actor;
+    uint32_t tenant; /* the actor's: authority_branch_of */
     uint64_t nonce;
     uint32_t cost;          /* of its execution (cost.h) */
     bool is_config;         /* changes the validators: needs a block of its own */
-    bool is_renewal;        /* only extends leases: has reserved room here and in blocks */
+    bool is_renewal;        /* only extends leases: has reserved room and turns of its own */
     uint64_t expiry_height; /* the highest block it may stand in */
     uint64_t received_ms;   /* monotonic, never below an earlier one's */
 };
@@ -91,6 +92,7 @@ enum mempool_verdict {
     MEMPOOL_BUSY_CLIENTS,   /* the part of all this node's clients */
     MEMPOOL_BUSY_ORIGIN,    /* the sender's share */
     MEMPOOL_BUSY_ACTOR,     /* the signer's share */
+    MEMPOOL_BUSY_TENANT,    /* the share of all keys below the signer's delegate */
     MEMPOOL_BUSY_LEDGER,    /* the signer's share of what an hour adds to the ledger */
 };
 
@@ -100,8 +102,8 @@ const char *mempool_verdict_text(enum mempool_verdict verdict);
 enum mempool_verdict mempool_add(struct mempool *pool, const struct mempool_item *item);
 
 /* Is there room for a new bundle? ADDED, or the BUSY_ that says why not. Needs only the item's
- * body, origin, is_from_peer, is_renewal and actor, so it can be asked before a signature is
- * checked. */
+ * body, origin, is_from_peer, is_renewal, actor and tenant, so it can be asked before a signature
+ * is checked. */
 enum mempool_verdict mempool_judge_room(const struct mempool *pool,
                                         const struct mempool_item *item);
 
@@ -152,17 +154,26 @@ struct mempool_budget {
     uint32_t bundles_max; /* ..BLOCK_BUNDLES_MAX */
     uint64_t bytes_max;
     uint64_t cost_max;
-    uint64_t height; /* of the block to be built: what may not stand there stays out */
+    uint64_t height;   /* of the block to be built: what may not stand there stays out */
+    uint32_t patience; /* the oldest bundle may be passed over by so many blocks after this one */
 };
 
-/* The oldest bundles that no block of `chain` holds, within the budget. No actor gets more than a
- * quarter of it before all others had a turn, and an eighth goes first to actors that ask for
- * little, however young their bundles are. An actor's own bundles stay in order of arrival, except
- * that renewals pass those that find no room. A bundle that costs more than the whole budget is
- * picked alone, once it is the oldest. After one that took more than half, small ones have a pick
- * to themselves. Returns how many. Leaves out those that change the validators. */
+/* Is asked about each bundle whose turn has come. True: it has called mempool_drop for it. */
+struct mempool_filter {
+    bool (*drops)(void *context, const struct hash *id);
+    void *context;
+};
+
+/* Chooses the bundles of the next block on `chain`, charges their keys and tenants for them
+ * (fair_queue.h), and returns how many there are. `filter` may be NULL.
+ *
+ * Renewals have accounts of their own, so that a lease does not run out behind its tenant's other
+ * work. Apart from that, a key's bundles keep their order. The chosen ones are listed in their
+ * order of arrival, because a renewal may depend on an earlier bundle. A bundle that exceeds the
+ * budget gets a block of its own. Changes of the validators are left out. */
 uint32_t mempool_pick(struct mempool *pool, const struct mempool_chain *chain,
-                      const struct mempool_budget *budget, struct hash *ret_ids);
+                      const struct mempool_budget *budget, const struct mempool_filter *filter,
+                      struct hash *ret_ids);
 
 struct mempool_pending {
     bool any;           /* bundles wait that no block of the chain holds */

@@ -114,13 +114,28 @@ void mempool_entry_unwant(struct mempool *pool, uint32_t slot)
     entry->is_committed = true;
 }
 
+static void take_shares(struct mempool *pool, struct mempool_entry *entry,
+                        const struct mempool_item *item)
+{
+    const struct key tenant = mempool_tenant_key(item->tenant);
+
+    entry->origin = mempool_shares_take(&pool->origins, &item->origin, item->body->size);
+    entry->actor = mempool_shares_take(&pool->actors, &item->actor, item->body->size);
+    entry->tenant = mempool_shares_take(&pool->tenants, &tenant, item->body->size);
+    for (enum mempool_lane lane = 0; lane < LANES; lane++) {
+        if (pool->actors.list[entry->actor].bundles == 1)
+            fair_account_reuse(&pool->turns.of_keys[entry->actor][lane].account);
+        if (pool->tenants.list[entry->tenant].bundles == 1)
+            fair_account_reuse(&pool->turns.of_tenants[entry->tenant][lane]);
+    }
+}
+
 void mempool_entry_fill(struct mempool *pool, uint32_t slot, const struct mempool_item *item)
 {
     struct mempool_entry *entry = &pool->entries[slot];
     entry->state = ENTRY_LIVE;
     entry->is_from_peer = item->is_from_peer;
-    entry->origin = mempool_shares_take(&pool->origins, &item->origin, item->body->size);
-    entry->actor = mempool_shares_take(&pool->actors, &item->actor, item->body->size);
+    take_shares(pool, entry, item);
     if (!item->is_from_peer) {
         pool->clients.bundles++;
         pool->clients.bytes += item->body->size;
@@ -158,6 +173,7 @@ void mempool_entry_empty(struct mempool *pool, uint32_t slot)
     wheel_remove(pool, slot);
     mempool_shares_give(&pool->origins, entry->origin, entry->body->size);
     mempool_shares_give(&pool->actors, entry->actor, entry->body->size);
+    mempool_shares_give(&pool->tenants, entry->tenant, entry->body->size);
     if (!entry->is_from_peer) {
         pool->clients.bundles--;
         pool->clients.bytes -= entry->body->size;

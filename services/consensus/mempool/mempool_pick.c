@@ -22,118 +22,143 @@ static bool may_propose(const struct mempool *pool, const struct mempool_entry *
            bundle_may_stand_at(entry->expiry_height, height, pool->limits.expiry_heights_max);
 }
 
-struct pick {
-    const struct mempool_budget *budget;
-    uint64_t excluded;
-    struct mempool_load load;
-    struct hash *ids;
-};
-
-/* Parts of a block are counted in these. */
-#define WHOLE 1024u
-
-static const struct pick_round {
-    uint32_t block_part; /* the round ends with the first bundle that would overfill it */
-    uint32_t actor_part;
-    bool is_first_free; /* an actor's first bundle may be larger than its part */
-    bool is_for_renewals;
-} rounds[] = {
-    {WHOLE * 3 / 4, WHOLE / 4, true, false},      /* by age, and actors take turns */
-    {WHOLE * 7 / 8, WHOLE * 5 / 16, false, true}, /* a lease must not run out in the queue */
-    {WHOLE * 7 / 8, WHOLE / 4, true, false},
-    {WHOLE * 15 / 16, 1, false, false}, /* an event or two do not wait behind larger bundles */
-    {WHOLE, WHOLE / 64, false, false},  /* nor do some dozens */
-    {WHOLE, WHOLE / 4, true, false},    /* the turns go on */
-    {WHOLE, WHOLE, true, false},        /* nobody else needs what is left */
-};
-
 static struct mempool_load load_with(struct mempool_load load, const struct mempool_entry *entry)
 {
     return (struct mempool_load){load.bundles + 1, load.bytes + entry->body->size,
                                  load.cost + entry->cost};
 }
 
-/* Rounded up: every part of a block holds a bundle. */
-static uint64_t part_of(uint64_t whole, uint32_t part)
+static bool fits(struct mempool_load load, const struct mempool_budget *budget)
 {
-    return (whole * part + WHOLE - 1) / WHOLE;
+    return load.bundles <= budget->bundles_max && load.bytes <= budget->bytes_max &&
+           load.cost <= budget->cost_max;
 }
 
-static bool fits(struct mempool_load load, const struct mempool_budget *budget, uint32_t part)
+static bool fits_twice(struct mempool_load load, const struct mempool_budget *budget)
 {
-    return load.bundles <= part_of(budget->bundles_max, part) &&
-           load.bytes <= part_of(budget->bytes_max, part) &&
-           load.cost <= part_of(budget->cost_max, part);
+    return fits((struct mempool_load){2 * load.bundles, 2 * load.bytes, 2 * load.cost}, budget);
+}
+
+/* Keeps the rounding of weights and virtual times small. */
+#define WEIGHT_OF_COST 4096u
+
+/* A bundle counts with the largest part that it takes of the budget's cost, bytes or bundles. */
+static uint64_t weight_of(const struct mempool_entry *entry, const struct mempool_budget *budget)
+{
+    const uint64_t whole = budget->cost_max * WEIGHT_OF_COST;
+    const uint64_t of_cost = (uint64_t)entry->cost * WEIGHT_OF_COST;
+    const uint64_t of_bytes = whole * entry->body->size / budget->bytes_max;
+    const uint64_t of_place = whole / budget->bundles_max;
+    const uint64_t larger = of_cost > of_bytes ? of_cost : of_bytes;
+
+    return larger > of_place ? larger : of_place;
 }
 
 static bool is_candidate(const struct mempool *pool, const struct mempool_entry *entry,
-                         const struct pick *pick)
+                         uint64_t excluded, const struct mempool_budget *budget)
 {
-    return entry->picked != pool->n_picks && !entry->is_config &&
-           may_propose(pool, entry, pick->excluded, pick->budget->height) &&
-           (entry->body->size > BUNDLE_BYTES_MAX ||
-            fits((struct mempool_load){1, entry->body->size, 0}, pick->budget, WHOLE));
+    return !entry->is_config && may_propose(pool, entry, excluded, budget->height) &&
+           (entry->body->size > BUNDLE_BYTES_MAX || entry->body->size <= budget->bytes_max);
 }
 
-/* An actor that is passed over stays so for the round: its bundles keep their order. */
-static bool has_turn(struct mempool_turn *turn, const struct mempool_entry *entry,
-                     const struct pick *pick, const struct pick_round *round)
+static void note_oldest(struct mempool_turns *turns, const struct hash *id, uint32_t patience)
 {
-    bool is_free = round->is_first_free && turn->load.bundles == 0;
-    bool needs_own_block =
-        (entry->cost > pick->budget->cost_max || entry->body->size > pick->budget->bytes_max) &&
-        pick->load.bundles > 0;
-
-    if (needs_own_block ||
-        (!is_free && !fits(load_with(turn->load, entry), pick->budget, round->actor_part)))
-        turn->ended = round;
-    return turn->ended != round;
-}
-
-/* The first bundle of a block may fill it, so the oldest of all is never passed over twice. */
-static void run_round(struct mempool *pool, struct pick *pick, const struct pick_round *round)
-{
-    /* A renewal may depend on an earlier bundle of its key, so it passes none without need. */
-    if (round->is_for_renewals &&
-        fits((struct mempool_load){pool->n_live, pool->bytes, pool->cost}, pick->budget, WHOLE))
+    if (hash_eq(&turns->oldest, id))
         return;
+    turns->oldest = *id;
+    turns->oldest_last_round = turns->queue.all.round + patience;
+}
+
+static enum fair_place place_of(const struct mempool_turns *turns, const struct hash *id)
+{
+    if (turns->queue.all.round > turns->oldest_last_round)
+        return hash_eq(id, &turns->oldest) ? FAIR_OVERDUE : FAIR_IN_TURN;
+    return hash_eq(id, &turns->reserved) ? FAIR_RESERVED : FAIR_IN_TURN;
+}
+
+/* Of each key, only the bundles that one block could hold are sorted, and one more. */
+static void add_request(struct mempool *pool, uint32_t slot, const struct mempool_budget *budget)
+{
+    const struct mempool_entry *entry = &pool->entries[slot];
+    struct mempool_turns *turns = &pool->turns;
+    const enum mempool_lane lane = entry->is_renewal ? LANE_RENEWALS : LANE_OTHERS;
+    struct key_turn *key = &turns->of_keys[entry->actor][lane];
+    const bool is_first = key->account.round != turns->queue.all.round;
+
+    if (is_first)
+        key->load = (struct mempool_load){0};
+    if (!fits(key->load, budget))
+        return;
+    key->load = load_with(key->load, entry);
+    const struct fair_request request = {
+        .key = &key->account,
+        .tenant = is_first ? &turns->of_tenants[entry->tenant][lane] : key->account.parent,
+        .weight = weight_of(entry, budget),
+        .place = is_first ? place_of(turns, &entry->id) : FAIR_IN_TURN,
+        .slot = slot,
+    };
+    fair_queue_add(&turns->queue, request);
+}
+
+static void add_requests(struct mempool *pool, uint64_t excluded,
+                         const struct mempool_budget *budget)
+{
     for (uint32_t at = pool->live.first; at != SLOT_NONE; at = pool->entries[at].order.next) {
-        struct mempool_entry *entry = &pool->entries[at];
-        struct mempool_turn *turn = &pool->turns[entry->actor];
-        if (turn->pick != pool->n_picks)
-            *turn = (struct mempool_turn){.pick = pool->n_picks};
-        if ((round->is_for_renewals && !entry->is_renewal) || !is_candidate(pool, entry, pick) ||
-            !has_turn(turn, entry, pick, round))
+        if (!is_candidate(pool, &pool->entries[at], excluded, budget))
             continue;
-        if (pick->load.bundles > 0 &&
-            !fits(load_with(pick->load, entry), pick->budget, round->block_part))
+        if (pool->turns.queue.n == 0)
+            note_oldest(&pool->turns, &pool->entries[at].id, budget->patience);
+        add_request(pool, at, budget);
+    }
+}
+
+/* A trickle of small bundles is always ahead of a large one, and would keep it out of every block.
+ * So a bundle that leaves a block half empty reserves the next. */
+static void take_in_turn(struct mempool *pool, const struct mempool_budget *budget,
+                         const struct mempool_filter *filter)
+{
+    struct mempool_turns *turns = &pool->turns;
+    struct mempool_load load = {0};
+
+    turns->reserved = (struct hash){{0}};
+    for (uint32_t i = 0; i < turns->queue.n; i++) {
+        struct fair_request *request = turns->queue.sorted[i];
+        const struct mempool_entry *entry = &pool->entries[request->slot];
+        const struct hash id = entry->id;
+        if (filter != NULL && filter->drops(filter->context, &id))
+            continue;
+        if (load.bundles > 0 && !fits(load_with(load, entry), budget)) {
+            if (fits_twice(load, budget))
+                turns->reserved = id;
             return;
-        pick->ids[pick->load.bundles] = entry->id;
-        pick->load = load_with(pick->load, entry);
-        turn->load = load_with(turn->load, entry);
-        entry->picked = pool->n_picks;
-        pool->had_large |=
-            !fits(load_with((struct mempool_load){0}, entry), pick->budget, WHOLE / 2);
+        }
+        load = load_with(load, entry);
+        request->is_taken = true;
     }
 }
 
 uint32_t mempool_pick(struct mempool *pool, const struct mempool_chain *chain,
-                      const struct mempool_budget *budget, struct hash *ret_ids)
+                      const struct mempool_budget *budget, const struct mempool_filter *filter,
+                      struct hash *ret_ids)
 {
-    MUST(budget->bundles_max <= BLOCK_BUNDLES_MAX);
-    struct pick pick = {.budget = budget, .excluded = chain_bits(pool, chain), .ids = ret_ids};
+    struct fair_queue *queue = &pool->turns.queue;
+    uint32_t n = 0;
 
-    pool->n_picks++;
-    /* Outcomes are told at the end of a block, so small bundles get one between two large ones. */
-    for (size_t i = 0; i < N_ELEMENTS(rounds) && pool->had_large; i++)
-        if (!rounds[i].is_first_free)
-            run_round(pool, &pick, &rounds[i]);
-    pool->had_large = false;
-    if (pick.load.bundles > 0)
-        return pick.load.bundles;
-    for (size_t i = 0; i < N_ELEMENTS(rounds) && pick.load.bundles < pool->n_live; i++)
-        run_round(pool, &pick, &rounds[i]);
-    return pick.load.bundles;
+    MUST(budget->bundles_max <= BLOCK_BUNDLES_MAX);
+    if (budget->bundles_max == 0)
+        return 0;
+    do {
+        fair_queue_begin(queue);
+        add_requests(pool, chain_bits(pool, chain), budget);
+        fair_queue_sort(queue);
+        take_in_turn(pool, budget, filter);
+        fair_queue_end(queue);
+        for (uint32_t i = 0; i < queue->n; i++)
+            if (queue->requests[i].is_taken)
+                ret_ids[n++] = pool->entries[queue->requests[i].slot].id;
+    } while (n == 0 &&
+             queue->n > 0); /* the filter has dropped all, and more may wait behind them */
+    return n;
 }
 
 /* Does the chain hold everything that is here? A quick answer for the usual case: where no

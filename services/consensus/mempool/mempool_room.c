@@ -9,6 +9,7 @@ struct usage {
     struct mempool_share part; /* of the validator that passed it on, or of all clients */
     struct mempool_share origin;
     struct mempool_share actor;
+    struct mempool_share tenant; /* only of a client's new bundle */
     bool is_from_peer;
 };
 
@@ -45,6 +46,26 @@ static bool leaves_enough(const struct mempool_limits *limits, const struct usag
             usage->part.bytes + share->bytes <= limits->part_bytes_max);
 }
 
+/* A tenant may use a multiple of the room that stays free, so that its keys together leave some to
+ * other tenants. The multiple is larger for a key's only bundle, so that the tenant's busy keys
+ * also leave some to its quiet ones. */
+#define TENANT_TIMES_FREE 3u
+#define TENANT_TIMES_FREE_FOR_ONLY_BUNDLE 7u
+
+static bool tenant_leaves_enough(const struct mempool_limits *limits, const struct usage *usage)
+{
+    const struct mempool_share *tenant = &usage->tenant;
+    const uint32_t times =
+        usage->actor.bundles == 1 ? TENANT_TIMES_FREE_FOR_ONLY_BUNDLE : TENANT_TIMES_FREE;
+    const bool leaves_places =
+        usage->part.bundles + tenant->bundles / times <= limits->part_bundles_max;
+
+    if (is_small(limits, usage))
+        return leaves_places || tenant->bundles <= (limits->part_bundles_max + 1) / 2;
+    return tenant->bundles == 1 ||
+           (leaves_places && usage->part.bytes + tenant->bytes / times <= limits->part_bytes_max);
+}
+
 static enum mempool_verdict judge_client(const struct mempool_limits *limits,
                                          const struct usage *usage)
 {
@@ -54,7 +75,7 @@ static enum mempool_verdict judge_client(const struct mempool_limits *limits,
     if (!is_within(&usage->origin, limits->client_bundles_max, limits->client_bytes_max) ||
         !leaves_enough(limits, usage, &usage->origin))
         return MEMPOOL_BUSY_ORIGIN;
-    return MEMPOOL_ADDED;
+    return tenant_leaves_enough(limits, usage) ? MEMPOOL_ADDED : MEMPOOL_BUSY_TENANT;
 }
 
 static struct usage usage_of(const struct mempool *pool, const struct key *origin,
@@ -74,7 +95,7 @@ static struct usage usage_of(const struct mempool *pool, const struct key *origi
 /* A renewal still finds room in shares that other bundles have filled. */
 static void discount_for_renewal(struct usage *usage)
 {
-    struct mempool_share *shares[] = {&usage->part, &usage->origin, &usage->actor};
+    struct mempool_share *shares[] = {&usage->part, &usage->origin, &usage->actor, &usage->tenant};
 
     for (size_t i = 0; i < N_ELEMENTS(shares); i++) {
         shares[i]->bundles -= shares[i]->bundles / 16;
@@ -85,8 +106,12 @@ static void discount_for_renewal(struct usage *usage)
 enum mempool_verdict mempool_judge_room(const struct mempool *pool, const struct mempool_item *item)
 {
     struct usage usage = usage_of(pool, &item->origin, &item->actor, item->is_from_peer);
-    struct mempool_share *shares[] = {&usage.all, &usage.part, &usage.origin, &usage.actor};
+    struct mempool_share *shares[] = {&usage.all, &usage.part, &usage.origin, &usage.actor,
+                                      &usage.tenant};
+    const struct key tenant = mempool_tenant_key(item->tenant);
 
+    if (!item->is_from_peer)
+        usage.tenant = mempool_shares_look(&pool->tenants, &tenant);
     for (size_t i = 0; i < N_ELEMENTS(shares); i++) {
         shares[i]->bundles++;
         shares[i]->bytes += item->body->size;

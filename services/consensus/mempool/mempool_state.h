@@ -4,6 +4,7 @@
 #ifndef APM2_MEMPOOL_STATE_H
 #define APM2_MEMPOOL_STATE_H
 
+#include "services/consensus/mempool/fair_queue.h"
 #include "services/consensus/mempool/mempool.h"
 #include "services/consensus/mempool/mempool_share.h"
 
@@ -36,6 +37,7 @@ struct mempool_entry {
     bool is_executed;  /* likewise, and it is to be forgotten when they let go */
     uint32_t origin;   /* slots of shares */
     uint32_t actor;
+    uint32_t tenant;
     uint64_t held;            /* bit per marked block */
     uint64_t holders;         /* LIVE: bit per validator known to have it */
     uint64_t sent;            /* likewise: bit per validator that was sent the body */
@@ -46,7 +48,6 @@ struct mempool_entry {
     struct body *body;
     uint64_t nonce;
     uint32_t cost;
-    uint32_t picked; /* LIVE: the last pick that took it */
     uint64_t expiry_height;
     uint64_t received_ms;
     uint64_t resent_ms;
@@ -65,12 +66,31 @@ struct mempool_load {
     uint64_t cost;
 };
 
-/* What an actor has of the block that is being put together. */
-struct mempool_turn {
-    uint32_t pick;                  /* of an earlier pick: nothing */
-    const struct pick_round *ended; /* the last round that passed it over */
-    struct mempool_load load;
+enum mempool_lane { LANE_OTHERS, LANE_RENEWALS, LANES };
+
+struct key_turn {
+    struct fair_account account;
+    struct mempool_load load; /* of its requests in this round */
 };
+
+/* What a leader remembers between its blocks. An account lasts while any of its bundles is here. */
+struct mempool_turns {
+    struct fair_queue queue;
+    struct key_turn (*of_keys)[LANES];        /* by the slot in `actors` */
+    struct fair_account (*of_tenants)[LANES]; /* by the slot in `tenants` */
+    struct hash reserved;                     /* goes first in the next block */
+    struct hash oldest;
+    uint64_t oldest_last_round; /* the last that may pass it over */
+};
+
+/* A tenant's name in a table of shares. */
+static inline struct key mempool_tenant_key(uint32_t tenant)
+{
+    struct key key = {{0}};
+
+    memcpy(key.b, &tenant, sizeof(tenant));
+    return key;
+}
 
 /* A bundle is looked up many times in a row, and hashed only the first time. */
 struct last_id {
@@ -87,12 +107,11 @@ struct mempool {
     struct last_id *last_id; /* apart, because lookups change it */
     struct mempool_shares origins;
     struct mempool_shares actors;
+    struct mempool_shares tenants;
     struct mempool_share clients; /* all of them together */
     struct mempool_share offered; /* what has been offered at least once */
     const struct debts *debts;
-    struct mempool_turn *turns; /* by the actor's slot in `actors` */
-    uint32_t n_picks;
-    bool had_large; /* one bundle took more than half of the last pick's budget */
+    struct mempool_turns turns;
     uint32_t n_blocks;
     struct mempool_block blocks[MEMPOOL_BLOCKS_MAX];
     uint32_t *listed; /* slots of block i's bundles: from i * BLOCK_BUNDLES_MAX */

@@ -293,17 +293,9 @@ uint64_t payload_deadline(const struct payloads *payloads)
 /* ---- our own ---- */
 
 /* What has become useless while it waited would be held against us (waste.h). */
-static void pick(struct payloads *payloads, const struct mempool_chain *chain,
-                 const struct mempool_budget *budget)
+static bool drops_useless(void *clients, const struct hash *id)
 {
-    uint32_t n_dropped;
-
-    do {
-        payloads->n_built = mempool_pick(payloads->mempool, chain, budget, payloads->built_ids);
-        n_dropped = 0;
-        for (uint32_t i = 0; i < payloads->n_built; i++)
-            n_dropped += clients_drop_if_useless(payloads->clients, &payloads->built_ids[i]);
-    } while (n_dropped > 0);
+    return clients_drop_if_useless(clients, id);
 }
 
 void payload_build(struct payloads *payloads, const struct action *action)
@@ -325,7 +317,9 @@ void payload_build(struct payloads *payloads, const struct action *action)
                   block_size_bytes(cost)),
         .cost_max = lower(cost, parameters->block_cost_max),
         .height = action->build.height,
+        .patience = blocks_to_hold_all(payloads), /* half of what TIMER 3 allows */
     };
+    const struct mempool_filter filter = {drops_useless, payloads->clients};
     struct input input = {.kind = INPUT_BUILT, .from = VALIDATOR_NONE};
     bool is_paused = driver_is_paused(payloads->driver);
 
@@ -333,7 +327,8 @@ void payload_build(struct payloads *payloads, const struct action *action)
         return;
     payloads->n_built = 0;
     if (!action->build.must_be_empty && !is_paused)
-        pick(payloads, &chain, &budget);
+        payloads->n_built =
+            mempool_pick(payloads->mempool, &chain, &budget, &filter, payloads->built_ids);
     struct mempool_size size = size_of(payloads, payloads->built_ids, payloads->n_built);
     payloads->built = (struct block_size){block_size_cost(size.cost, size.bytes), now_ms};
     payloads->gathering = gathering_after(payloads->n_built, rtt_ms, now_ms);

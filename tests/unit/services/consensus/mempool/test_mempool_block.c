@@ -6,6 +6,18 @@
 
 #include "tests/support/mempool_rig.h"
 
+struct pick_row {
+    struct mempool_budget budget;
+    const char *want;
+};
+
+static const struct pick_row by_size[] = {
+    {{2, 10000, 99, 1, 99}, "31"},     {{9, 299, 99, 1, 99}, "31"},
+    {{9, 300, 99, 1, 99}, "314"},      {{9, 450, 99, 1, 99}, "3142"}, /* 5 fits no such block */
+    {{9, 10000, 99, 6, 99}, "314256"}, {{9, 10000, 99, 7, 99}, "31425"},
+    {{0, 10000, 99, 1, 99}, ""},
+};
+
 START_TEST(picks_by_arrival_within_the_budget)
 {
     add_some("3142");
@@ -15,16 +27,16 @@ START_TEST(picks_by_arrival_within_the_budget)
     old.expiry_height = 6;
     ck_assert_int_eq(add_item(old, BODY_BYTES), MEMPOOL_ADDED);
 
+    expect_pick("", &by_size[_i].budget, by_size[_i].want);
     expect_pick("", &plenty, "314256");
-    expect_pick("", &(struct mempool_budget){2, 10000, 99, 1}, "31");
-    expect_pick("", &(struct mempool_budget){9, 299, 99, 1}, "31");
-    expect_pick("", &(struct mempool_budget){9, 300, 99, 1}, "314");
-    expect_pick("", &(struct mempool_budget){9, 450, 99, 1}, "3142"); /* 5 fits no such block */
-    expect_pick("", &(struct mempool_budget){9, 10000, 99, 6}, "314256");
-    expect_pick("", &(struct mempool_budget){9, 10000, 99, 7}, "31425");
-    expect_pick("", &(struct mempool_budget){0, 10000, 99, 1}, "");
 }
 END_TEST
+
+static const struct pick_row by_cost[] = {
+    {{9, 10000, 90, 1, 99}, "12345"},
+    {{9, 10000, 89, 1, 99}, "1245"},
+    {{9, 10000, 39, 1, 99}, "124"},
+};
 
 START_TEST(picks_no_more_work_than_a_block_may_do)
 {
@@ -33,9 +45,7 @@ START_TEST(picks_no_more_work_than_a_block_may_do)
         item.cost = i == 3 ? 50 : 10;
         ck_assert_int_eq(add_item(item, BODY_BYTES), MEMPOOL_ADDED);
     }
-    expect_pick("", &(struct mempool_budget){9, 10000, 90, 1}, "12345");
-    expect_pick("", &(struct mempool_budget){9, 10000, 70, 1}, "123");
-    expect_pick("", &(struct mempool_budget){9, 10000, 49, 1}, "1245"); /* 3 fits no such block */
+    expect_pick("", &by_cost[_i].budget, by_cost[_i].want);
     ck_assert_uint_eq(mempool_size(pool).cost, 90);
 }
 END_TEST
@@ -140,6 +150,12 @@ START_TEST(a_change_of_validators_is_picked_by_nobody_else)
 }
 END_TEST
 
+static const struct pick_row beside_flood[] = {
+    {{9, 10000, 40, 1, 99}, "14"},
+    {{9, 10000, 60, 1, 99}, "124"},
+    {{9, 300, 999, 1, 99}, "124"},
+};
+
 /* 1, 2 and 3 are of one actor. */
 START_TEST(others_have_their_turn_before_a_flood)
 {
@@ -149,9 +165,7 @@ START_TEST(others_have_their_turn_before_a_flood)
         item.actor = key_of(i < 4 ? 1000 : 4);
         ck_assert_int_eq(add_item(item, BODY_BYTES), MEMPOOL_ADDED);
     }
-    expect_pick("", &(struct mempool_budget){9, 10000, 40, 1}, "14");
-    expect_pick("", &(struct mempool_budget){9, 10000, 60, 1}, "142");
-    expect_pick("", &(struct mempool_budget){9, 300, 999, 1}, "142");
+    expect_pick("", &beside_flood[_i].budget, beside_flood[_i].want);
     expect_pick("", &plenty, "1234");
 }
 END_TEST
@@ -168,10 +182,8 @@ START_TEST(a_small_bundle_does_not_wait_behind_many_floods)
         item.is_from_peer = true;
         ck_assert_int_eq(add_item(item, 10), MEMPOOL_ADDED);
     }
-    const struct mempool_budget budget = {1024, BLOCK_BYTES_MAX, 6000, 1};
-    expect_pick("", &budget, "123");
-    commit('A', "7");
-    expect_pick("", &budget, "128");
+    const struct mempool_budget budget = {1024, BLOCK_BYTES_MAX, 6000, 1, 99};
+    expect_pick("", &budget, "1278");
 }
 END_TEST
 
@@ -184,7 +196,7 @@ START_TEST(a_bundle_above_the_budget_gets_a_block_when_it_is_the_oldest)
         item.actor = key_of(1000);
         ck_assert_int_eq(add_item(item, BODY_BYTES), MEMPOOL_ADDED);
     }
-    const struct mempool_budget budget = {9, 10000, 100, 1};
+    const struct mempool_budget budget = {9, 10000, 100, 1, 99};
     expect_pick("", &budget, "1");
     commit('A', "1");
     expect_pick("", &budget, "2");
@@ -193,15 +205,16 @@ END_TEST
 
 START_TEST(a_small_bundle_waits_for_only_one_above_the_budget)
 {
-    const struct mempool_budget budget = {1024, BLOCK_BYTES_MAX, 6000, 1};
+    const struct mempool_budget budget = {1024, BLOCK_BYTES_MAX, 6000, 1, 99};
 
     for (uint32_t i = 1; i <= 4; i++) {
+        if (i == 4)
+            expect_pick("", &budget, "1");
         struct mempool_item item = item_of(i);
         item.cost = i < 4 ? 9000 : 20;
         item.actor = key_of(i < 4 ? 1000 : 4);
         ck_assert_int_eq(add_item(item, BODY_BYTES), MEMPOOL_ADDED);
     }
-    expect_pick("", &budget, "1");
     commit('A', "1");
     expect_pick("", &budget, "4");
     expect_pick("", &budget, "2");
@@ -211,11 +224,11 @@ END_TEST
 UNIT_MAIN("mempool_block", mempool_fixture, mempool_cleanup, {
     tcase_add_test(tc, a_small_bundle_waits_for_only_one_above_the_budget);
     tcase_add_test(tc, a_change_of_validators_is_picked_by_nobody_else);
-    tcase_add_test(tc, picks_by_arrival_within_the_budget);
-    tcase_add_test(tc, others_have_their_turn_before_a_flood);
+    tcase_add_loop_test(tc, picks_by_arrival_within_the_budget, 0, N_ELEMENTS(by_size));
+    tcase_add_loop_test(tc, others_have_their_turn_before_a_flood, 0, N_ELEMENTS(beside_flood));
     tcase_add_test(tc, a_small_bundle_does_not_wait_behind_many_floods);
     tcase_add_test(tc, a_bundle_above_the_budget_gets_a_block_when_it_is_the_oldest);
-    tcase_add_test(tc, picks_no_more_work_than_a_block_may_do);
+    tcase_add_loop_test(tc, picks_no_more_work_than_a_block_may_do, 0, N_ELEMENTS(by_cost));
     tcase_add_test(tc, what_is_pending_depends_on_the_branch);
     tcase_add_test(tc, a_block_wants_what_is_not_here);
     tcase_add_test(tc, wanted_bundles_pass_the_limits_until_let_go);

@@ -7,6 +7,8 @@
 
 #define N_NODES 4u
 #define SMALL_BYTES 20u
+/* From this number on. Each other key is a tenant of its own. */
+#define KEYS_OF_ONE_TENANT 5000u
 
 static const struct mempool_limits limits = {
     .bundles_max = 256,
@@ -42,6 +44,7 @@ static enum mempool_verdict submit(uint32_t node, uint32_t number, uint32_t acto
     struct mempool_item item = item_of(number);
 
     item.actor = key_of(actor);
+    item.tenant = actor < KEYS_OF_ONE_TENANT ? actor : KEYS_OF_ONE_TENANT;
     pool = pools[node];
     return add_item(item, size);
 }
@@ -128,13 +131,34 @@ START_TEST(a_renewal_passes_the_backlog_of_its_own_key)
         expect_taken_by_all(0, n++);
     ck_assert_uint_gt(n, N_ELEMENTS(ids));
     renewal.actor = key_of(1);
+    renewal.tenant = 1;
     renewal.is_renewal = true;
     ck_assert_int_eq(add_item(renewal, 21), MEMPOOL_ADDED);
     expect_taken_by_all(0, 999);
-    n = mempool_pick(pools[1], &(struct mempool_chain){.n = 0}, &budget, ids);
+    n = mempool_pick(pools[1], &(struct mempool_chain){.n = 0}, &budget, NULL, ids);
     for (uint32_t i = 0; i < n; i++)
         n_found += hash_eq(&ids[i], &renewal.id);
     ck_assert_uint_eq(n_found, 1);
+}
+END_TEST
+
+START_TEST(many_keys_of_one_tenant_leave_room_for_another)
+{
+    const uint32_t size = _i == 0 ? SMALL_BYTES : 100;
+    enum mempool_verdict verdict = MEMPOOL_ADDED;
+
+    for (uint32_t i = 0; verdict == MEMPOOL_ADDED; i++)
+        verdict = submit(0, i, KEYS_OF_ONE_TENANT + i, size);
+    ck_assert_int_eq(verdict, MEMPOOL_BUSY_TENANT);
+    ck_assert_int_eq(submit(0, 1000, 1, (uint32_t)limits.part_bytes_max / 8), MEMPOOL_ADDED);
+}
+END_TEST
+
+START_TEST(busy_keys_leave_room_for_a_quiet_key_of_their_tenant)
+{
+    for (uint32_t i = 0; i < 200; i++)
+        (void)submit(0, i, KEYS_OF_ONE_TENANT + i % 10, 100);
+    ck_assert_int_eq(submit(0, 1000, KEYS_OF_ONE_TENANT + 10, 400), MEMPOOL_ADDED);
 }
 END_TEST
 
@@ -143,4 +167,6 @@ UNIT_MAIN("mempool_room", fixture, cleanup, {
     tcase_add_loop_test(tc, a_flood_on_all_nodes_fits_everywhere, 0, N_ELEMENTS(floods));
     tcase_add_test(tc, a_full_part_takes_one_small_bundle_of_an_actor);
     tcase_add_test(tc, a_validator_fills_only_its_own_part);
+    tcase_add_loop_test(tc, many_keys_of_one_tenant_leave_room_for_another, 0, 2);
+    tcase_add_test(tc, busy_keys_leave_room_for_a_quiet_key_of_their_tenant);
 })
