@@ -16,7 +16,7 @@ whole_sources = files(
   'workloads/bundles.c', 'workloads/leases.c', 'workloads/objects.c', 'workloads/operator.c',
   'workloads/reads.c', 'workloads/tenants.c', 'workloads/types.c', 'workloads/watches.c',
   'workloads/approvals.c', 'workloads/lab.c', 'workloads/proofs.c', 'workloads/worker.c',
-  'checkers/expected.c',
+  'workloads/neighbour.c', 'checkers/expected.c', 'checkers/turns.c',
   'checkers/answers.c', 'checkers/history.c', 'checkers/nodes.c', 'checkers/retention.c',
   '../e2e/crooked_proposal.c', '../e2e/false_answers.c', '../e2e/false_proofs.c',
   '../e2e/false_reads.c', '../e2e/false_streams.c',

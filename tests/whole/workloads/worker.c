@@ -20,7 +20,7 @@ static const struct workload {
     void (*step)(struct worker *worker);
 } workloads[] = {WORKLOADS(WORKLOAD_ROW)};
 
-static struct worker workers[USERS_MAX * WORKERS_OF_USER + 1];
+static struct worker workers[USERS_MAX * WORKERS_OF_USER + 2];
 static uint32_t n_workers;
 
 /* ---- for the steps ---- */
@@ -216,6 +216,7 @@ static void start_worker(struct process *program, const struct user *user,
 void workers_start(void)
 {
     static const struct workload in_lab = {"random_events", 1, 0, step_random_events};
+    static const struct workload greedy = {"greedy_neighbour", 4, 0, step_greedy_neighbour};
 
     for (const struct user *user = run.users; user < run.users + run.n_users; user++) {
         struct process *program = process_new(user->host);
@@ -223,6 +224,8 @@ void workers_start(void)
             start_worker(program, user, draw_workload());
         if (run.has_lab && user == &run.users[run.n_users - 1])
             start_worker(program, user, &in_lab);
+        if (user == &run.users[run.n_users - 1] && run_has(greedy.name, 8))
+            start_worker(program, user, &greedy);
     }
 }
 

@@ -108,5 +108,7 @@ void check_write(const struct worker *worker, const char *value, bool is_ok, uin
 WORKLOADS(WORKLOAD_STEP)
 /* A run with the namespace of lab.h has one more worker for this. */
 void step_random_events(struct worker *worker);
+/* So has a run with the feature of this name. */
+void step_greedy_neighbour(struct worker *worker);
 
 #endif
