@@ -92,7 +92,8 @@ static void begin(struct crowd *crowd, const struct client *client)
     static const char value[100] = "";
     const struct apm2_change change = {
         .name = client->name, .value = value, .value_size = sizeof(value)};
-    const struct apm2_selection get = {.size = sizeof(get), .name = client->name};
+    const struct apm2_selection get = {
+        .size = sizeof(get), .name = client->name, .skips_revision = true};
     struct apm2_transaction put = {.size = sizeof(put),
                                    .changes = &change,
                                    .n_changes = 1,
