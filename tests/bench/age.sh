@@ -74,7 +74,7 @@ age_join() {
     printf 'join to voting\t%s s\n' "$(seconds_since "$start")"
 }
 
-etcd_reads() { curl -sf -m 1 -d '{"key":"AA=="}' "http://$net.$1:2379/v3/kv/range" >/dev/null; }
+etcd_reads() { etcd_post "$1" kv/range '{"key":"AA=="}' >/dev/null; }
 
 age_etcd() { # KEYS
     local member start

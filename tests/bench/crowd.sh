@@ -58,8 +58,7 @@ crowd_set_limit() {
 }
 
 crowd() {
-    ulimit -n "$(ulimit -Hn)"
-    APM2_LEDGER_PER_ACTOR=1000GiB ours_begin --parameter actors_max=16384
+    ours_begin --parameter actors_max=16384
     ours_keys 560
     crowd_scaling put
     crowd_scaling get

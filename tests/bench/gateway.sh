@@ -6,26 +6,25 @@
 source "$root/tests/bench/patroni.sh"
 
 # Both run at once and use port 2379, so etcd gets the next network.
-declare -A net_of=([ours]=$net [etcd]=${net%.*}.$(((${net##*.} + 1) % 256)))
+declare -A net_of=([ours]=$net [etcd]=$(next_net))
 declare -A host_of pid_of # of the server that is asked
 library=()                # how the same node is asked without the gateway
 
 # The default of time_ahead_max_ms applies, because every failover waits for it.
 gateway_begin_ours() {
-    local node
+    local node=2
     APM2_GATEWAY_CALLER_RATE=1000000 \
         "$build/services/cli/apm2" dev up --gateway --dir "$dir/c" --net "$net" >&2
-    await ours_leader
-    node=$(ours_leader)
-    node=$((${node#n} % 4 + 1))
+    await ours_fix_leader
     host_of[ours]=$net.$node
     pid_of[ours]=$(tr -dc 0-9 <"$dir/c/n$node/run/apm2-gateway.lock")
     library=("$dir/c/genesis.json" "$dir/c/callers/dev.pem" "$((node - 1))")
 }
 
+# As in our cluster, the servers encrypt among themselves, and their clients do not.
 gateway_begin_etcd() {
     local net=${net_of[etcd]} member
-    etcd_begin || return 0
+    etcd_begin_with https http 2379 || return 0
     member=$(etcd_leader)
     host_of[etcd]=$net.$member
     pid_of[etcd]=${started[member - 1]}
@@ -82,7 +81,7 @@ grpc_loads() {
 gateway_measure() {
     local system phase run
     for system in ours etcd; do
-        for phase in "${gateway_phases[@]}"; do
+        for phase in "${phases[@]}"; do
             [[ -v host_of[$system] ]] || ! has_cell "$system" "$phase" || "gateway_begin_$system"
         done
     done

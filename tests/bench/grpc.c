@@ -46,7 +46,8 @@ static uint8_t *put_frame(uint8_t *at, size_t size, enum frame type, uint8_t fla
 static void send_all(const struct grpc_line *line, const uint8_t *data, size_t size)
 {
     while (size > 0) {
-        ssize_t n = send(line->fd, data, size, MSG_NOSIGNAL);
+        ssize_t n = line->tls != NULL ? gnutls_record_send(line->tls, data, size)
+                                      : send(line->fd, data, size, MSG_NOSIGNAL);
         if (n <= 0)
             die("a member closed the connection");
         data += n;
@@ -136,9 +137,14 @@ static const struct grpc_stream *take_frame(struct grpc_line *line, uint8_t *fra
 
 void grpc_receive(struct grpc_line *line, grpc_on_end *on_end, void *context)
 {
-    ssize_t n = recv(line->fd, line->in + line->n_in, sizeof(line->in) - line->n_in, 0);
+    /* There is room for a whole TLS record, so GnuTLS keeps nothing back that poll would miss. */
+    const size_t room = sizeof(line->in) - line->n_in;
+    ssize_t n = line->tls != NULL ? gnutls_record_recv(line->tls, line->in + line->n_in, room)
+                                  : recv(line->fd, line->in + line->n_in, room, 0);
     size_t at = 0;
 
+    if (n == GNUTLS_E_AGAIN) /* a session ticket */
+        return;
     if (n <= 0)
         die("a member closed the connection");
     line->n_in += (size_t)n;
@@ -157,11 +163,37 @@ void grpc_receive(struct grpc_line *line, grpc_on_end *on_end, void *context)
     memmove(line->in, line->in + at, line->n_in);
 }
 
+static gnutls_session_t start_tls(int fd, const char *address, const char *authority)
+{
+    static unsigned char protocol[] = "h2";
+    const char *certificate = getenv("ETCDCTL_CERT"), *key = getenv("ETCDCTL_KEY");
+    const gnutls_x509_crt_fmt_t pem = GNUTLS_X509_FMT_PEM;
+    gnutls_certificate_credentials_t credentials = NULL;
+    gnutls_session_t tls = NULL;
+
+    MUST(gnutls_certificate_allocate_credentials(&credentials) == 0);
+    if (certificate == NULL || key == NULL ||
+        gnutls_certificate_set_x509_trust_file(credentials, authority, pem) <= 0 ||
+        gnutls_certificate_set_x509_key_file(credentials, certificate, key, pem) < 0)
+        die("ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY must name PEM files");
+    MUST(gnutls_init(&tls, GNUTLS_CLIENT | GNUTLS_NO_SIGNAL) == 0);
+    MUST(gnutls_set_default_priority(tls) == 0);
+    MUST(gnutls_credentials_set(tls, GNUTLS_CRD_CERTIFICATE, credentials) == 0);
+    MUST(gnutls_alpn_set_protocols(tls, &(gnutls_datum_t){protocol, 2}, 1, 0) == 0);
+    gnutls_session_set_verify_cert(tls, address, 0);
+    gnutls_transport_set_int(tls, fd);
+    const int result = gnutls_handshake(tls);
+    if (result < 0)
+        die(gnutls_strerror(result));
+    return tls;
+}
+
 void grpc_connect(struct grpc_line *line, const char *address)
 {
     static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
     struct sockaddr_in member = {.sin_family = AF_INET, .sin_port = htons(PORT)};
     uint8_t hello[2 * GRPC_FRAME_HEAD + SETTING_BYTES + 4];
+    const char *authority = getenv("ETCDCTL_CACERT");
     int yes = 1;
 
     if (inet_pton(AF_INET, address, &member.sin_addr) != 1)
@@ -170,6 +202,7 @@ void grpc_connect(struct grpc_line *line, const char *address)
     if (line->fd < 0 || connect(line->fd, (struct sockaddr *)&member, sizeof(member)) != 0 ||
         setsockopt(line->fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes)) != 0)
         die("no connection");
+    line->tls = authority != NULL ? start_tls(line->fd, address, authority) : NULL;
     line->next = 1;
     line->credit = CREDIT;
     send_all(line, (const uint8_t *)preface, sizeof(preface) - 1);

@@ -7,6 +7,8 @@
 #ifndef APM2_BENCH_GRPC_H
 #define APM2_BENCH_GRPC_H
 
+#include <gnutls/gnutls.h>
+
 #include "common/pure/base/ids.h"
 
 #define GRPC_STREAMS                                                                               \
@@ -22,8 +24,9 @@ struct grpc_stream {
 
 struct grpc_line {
     int fd;
-    uint32_t next;  /* stream */
-    int64_t credit; /* bytes it still takes */
+    gnutls_session_t tls; /* NULL: the line is not encrypted */
+    uint32_t next;        /* stream */
+    int64_t credit;       /* bytes it still takes */
     struct grpc_stream streams[GRPC_STREAMS];
     uint8_t in[4 * (GRPC_FRAME_HEAD + GRPC_FRAME_MAX)];
     size_t n_in;
@@ -32,7 +35,8 @@ struct grpc_line {
 
 typedef void grpc_on_end(void *context, const struct grpc_stream *stream);
 
-/* To etcd's client port at an IPv4 address. */
+/* To etcd's client port at an IPv4 address. ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY switch on
+ * mutual TLS. */
 void grpc_connect(struct grpc_line *line, const char *address);
 /* False: the line takes no more now. */
 bool grpc_call(struct grpc_line *line, const char *path, struct span message, uint64_t tag);

@@ -242,7 +242,9 @@ int main(int argc, char **argv)
         (load.pace.rate == 0) == (load.pace.window == 0))
         usage();
     load_prepare(&load);
+    pace_mark();
     run(&load);
+    pace_mark();
     report(&load);
     bool is_whole = load.pace.took.n > 0 && load.n_refused == 0;
     load_release(&load);

@@ -1,6 +1,7 @@
 #include "tests/bench/pace.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #define DRAIN_MS 10000u
 #define LOST_MS 5000u /* silence that ends a wait for outcomes */
@@ -57,6 +58,15 @@ void pace_take(struct pace *pace, uint64_t started_us, uint64_t now_us)
         pace->n_measured++;
     if (started_us >= pace->first_us)
         sample_add(&pace->took, now_us - started_us);
+}
+
+void pace_mark(void)
+{
+    if (getenv("BENCH_METER") == NULL)
+        return;
+    (void)puts("mark");
+    (void)fflush(stdout);
+    (void)getchar();
 }
 
 double pace_per_s(const struct pace *pace)

@@ -39,6 +39,9 @@ bool pace_is_over(const struct pace *pace, uint64_t now_us);
 /* It ended as it should; the user counts n_done, of these and the others. */
 void pace_take(struct pace *pace, uint64_t started_us, uint64_t now_us);
 
+/* Lets meter.py take a reading, if it runs this program. Call it before and after what counts. */
+void pace_mark(void);
+
 double pace_per_s(const struct pace *pace);
 /* Prints one line of JSON, with the CPU time of this process for each operation. */
 void pace_report(struct pace *pace, uint32_t n_failed);

@@ -10,11 +10,11 @@ leases() {
     etcd_begin || has_etcd=
     for waiters in 2 200; do
         "$build/tests/bench/handover" "$dir/c/genesis.json" "$dir/c/operator.pem" "$waiters"
-        [[ -z $has_etcd ]] || "$build/tests/bench/etcd_lock" "$net.$(etcd_leader)" "$waiters"
+        [[ -z $has_etcd ]] || with_tls "$programs/etcd_lock" "$net.$(etcd_leader)" "$waiters"
     done
-    [[ -z $has_etcd ]] || "$build/tests/bench/etcd_read" "$net.$(etcd_leader)"
+    [[ -z $has_etcd ]] || with_tls "$programs/etcd_read" "$net.$(etcd_leader)"
     "$build/tests/bench/watch" "$seconds" ours "$dir/c/genesis.json" "$dir/c/operator.pem"
-    [[ -z $has_etcd ]] || "$build/tests/bench/watch" "$seconds" etcd "$net.$(etcd_leader)"
+    [[ -z $has_etcd ]] || with_tls "$programs/watch" "$seconds" etcd "$net.$(etcd_leader)"
     end_servers
     "$build/tests/bench/proofs" "$dir/c/genesis.json" "$dir/c/operator.pem"
     "$build/tests/bench/leases" "$dir/c/genesis.json" "$dir/c/operator.pem" 10000 "$seconds"
@@ -149,19 +149,10 @@ join() {
 
 has_five_at_work() { (($(status_of active_validators) == 5)); }
 
-far_client() { # NAME BUILD
-    local ms
-    ms=$(WAN_BUILD=$2 APM2_E2E_NET=$net "$root/tests/e2e/wan" 1gbit 50 -- \
-        "$root/tests/bench/far_client" "$build/tests/bench/clients" "$dir/c")
-    echo "$1: a confirmed put takes $ms ms with all parties 50 ms apart"
-}
-
 distance() {
     local delay_ms picture=$root/build/bench-distance.svg
     ((EUID == 0)) || refuse "--distance needs root: each node gets a network of its own"
     "$root/scripts/packages" bench
-    far_client ours "$build"
-    ! release_compile || far_client 0.2.0 "$release_build"
     for delay_ms in 1 20 50 100; do
         APM2_E2E_NET=$net "$root/tests/e2e/wan" 1gbit "$delay_ms" -- \
             "$root/tests/bench/apart" "$delay_ms" "$dir/c" | tee -a "$dir/rows"

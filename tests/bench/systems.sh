@@ -4,9 +4,11 @@
 #   SYSTEM_begin               starts its servers; false: it cannot be had here, and has said why
 #   SYSTEM_ticks               CPU that its servers have used, in the kernel's ticks
 #   SYSTEM_pids                the processes that they descend from
+#   SYSTEM_prepare PHASE       gets ready for a phase; nothing is done twice
 #   SYSTEM_load EVENTS ...     one run of bundles of so many events (--seconds S; --rate N,
-#                              --window N, --threads N or --clients N), as JSON: per_s p50_ms
-#                              p99_ms longest_gap_ms sent
+#                              --window N or --threads N), as JSON: per_s p50_ms p99_ms
+#                              longest_gap_ms sent
+#   SYSTEM_clients ...         the same for independent clients: put|get|large N WARM-UP LENGTH
 #   SYSTEM_version             its name and version
 #   SYSTEM_leader, SYSTEM_kill WHICH   who leads, and its end
 #
@@ -15,6 +17,8 @@
 
 started=() # servers that end with end_servers
 victim=
+has_counters= # whether our programs count their messages and SQL statements
+tracepoint=   # its id, if system calls are counted
 
 # start NAME COMMAND...: in the background, its words in a file.
 start() {
@@ -90,9 +94,44 @@ idle_percent() {
             END { if (ns > 0) printf "%.2f\n", ns / us / 10; else print "null" }'
 }
 
+next_net() { echo "${net%.*}.$(((${net##*.} + 1) % 256))"; }
+
+# metered SYSTEM LOAD...: adds to the load's JSON what the servers have used for each operation.
+metered() {
+    local pids
+    mapfile -t pids < <("$1_pids")
+    python3 "$root/tests/bench/meter.py" ${has_counters:+--counters "$dir/counters"} \
+        ${tracepoint:+--tracepoint "$tracepoint"} --servers "${pids[@]}" -- "${@:2}"
+}
+
+# go_build FOLDER PROGRAM: the first time this takes minutes; Go's cache then serves every clone.
+declare -A is_built
+go_build() {
+    [[ ! -v is_built[$2] ]] || return 0
+    say "bench: building $2"
+    go build -C "$root/tests/bench/$1" -buildvcs=false -o "$programs/$2" . || {
+        say "bench: no figures from $2, which needs Go 1.25 or later in PATH (https://go.dev/dl)"
+        return 1
+    }
+    is_built[$2]=1
+}
+
+# One self-signed certificate serves all servers and clients. Connections come from 127.0.0.1.
+make_certificate() {
+    [[ ! -e $dir/tls.crt ]] || return 0
+    "$root/scripts/quietly" openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
+        -subj /CN=bench -addext "subjectAltName=IP:127.0.0.1,IP:$net.1,IP:$net.2,IP:$net.3" \
+        -out "$dir/tls.crt" -keyout "$dir/tls.key"
+}
+
+with_tls() { # COMMAND...
+    ETCDCTL_CACERT=$dir/tls.crt ETCDCTL_CERT=$dir/tls.crt ETCDCTL_KEY=$dir/tls.key "$@"
+}
+
 # ---- the floor: the same parts without the protocol ----
 
 floor_begin() { :; }
+floor_prepare() { :; }
 floor_ticks() { echo 0; } # it counts for itself
 floor_load() {
     local events=$1 bundles=200
@@ -107,19 +146,45 @@ floor_load() {
 
 apm2() { "$build/services/cli/apm2" --cluster "$dir/c" "$@"; }
 
+# The library begins at n1 and the gateway at n2, so no client is lucky enough to ask the leader.
+LEADER=n3
+WARM_CALLS=40 # a key has its table after KEY_TABLES_EARNED signatures
+
+# as_ours COMMAND...: with the library of the measured build, and with counters if they are wanted.
+as_ours() {
+    local -x LD_LIBRARY_PATH=$build/services/libapm2
+    if [[ -n $has_counters ]]; then
+        # PostgreSQL inherits the library, and its user may be unable to reach the build.
+        [[ -e $dir/counters.so ]] || install -m 755 "$programs/counters.so" "$dir/"
+        truncate -s 4096 "$dir/counters"
+        local -x LD_PRELOAD=$dir/counters.so BENCH_COUNTERS=$dir/counters
+    fi
+    "$@"
+}
+
 # A lease that has run out keeps its place for time_ahead_max_ms. With a whole second the table
 # would fill, and events would be rejected, which is less work: such a run gives no figure.
 # The default table would be full at 109,000 events a second.
 # shellcheck disable=SC2120 # validators.sh gives options
 ours_begin() { # [OPTION OF DEV UP]...
-    XDG_CONFIG_HOME=$dir/config "$build/services/cli/apm2" dev up --dir "$dir/c" --net "$net" \
-        --parameter time_ahead_max_ms=500 --parameter leases_max=262144 "$@" >&2
+    say "bench: starting a cluster of $build"
+    XDG_CONFIG_HOME=$dir/config as_ours "$root/scripts/quietly" "$build/services/cli/apm2" dev up \
+        --dir "$dir/c" --net "$net" --parameter time_ahead_max_ms=500 \
+        --parameter leases_max=262144 "$@" && await ours_fix_leader
+}
+
+ours_fix_leader() {
+    [[ $(ours_leader) == "$LEADER" ]] || apm2 consensus transfer-leadership --to "$LEADER"
 }
 
 ours_end() { "$build/services/cli/apm2" dev down --dir "$dir/c" >/dev/null 2>&1 || true; }
 
-ours_pids() { pgrep -f -- "apm2d --dir $dir/c " | head -n 1; }
-ours_ticks() { ticks_below "$(ours_pids)"; }
+ours_pids() {
+    pgrep -f -- "apm2d --dir $dir/c " | head -n 1
+    [[ ! -e $dir/c/gateway/pid ]] || cat "$dir/c/gateway/pid"
+}
+
+ours_ticks() { ticks_below "$(ours_pids | xargs)"; }
 
 ours_version() { echo "ours: $(apm2 version | sed -n 1p)"; }
 
@@ -133,22 +198,75 @@ ours_keys() { # N
         apm2 event submit - >/dev/null
 }
 
-ours_load() {
-    local events=$1 node=()
-    shift
-    if [[ ${3-} == --clients ]]; then
-        LD_LIBRARY_PATH=$build/services/libapm2 "${our_build:-$build}/tests/bench/clients" \
-            "$dir/c/genesis.json" "$dir/keys" "$4" "$2"
-        return
+# One gateway, which knows its caller by a client certificate, as etcd does.
+ours_gateway() {
+    local home=$dir/c/gateway
+    go_build etcd-go/clients etcd-clients || return 0
+    make_certificate
+    mkdir "$home"
+    "$root/scripts/quietly" "$build/services/cli/apm2" --cluster "$dir/c" governance set-parameter \
+        object_cells_max=1048576 --yes --wait --approve-with "$dir"/c/t0/t0-{1,2,3}.pem
+    apm2 gateway add clients --callers "$home/callers" --certificate "$dir/tls.crt" >/dev/null
+    cat >"$home/gateway.yaml" <<END
+node: n2
+genesis: $dir/c/genesis.json
+run_dir: $home/run
+health_address: $net.2
+gateway_callers: $home/callers
+gateway_caller_rate: 1000000
+gateway_listen: "https://$net.2:2379"
+gateway_tls_certificate: $dir/tls.crt
+gateway_tls_key: $dir/tls.key
+END
+    as_ours start gateway "$build/services/gateway/apm2-gateway" --config "$home/gateway.yaml"
+    echo "${started[-1]}" >"$home/pid"
+    await nc -z "$net.2" 2379 || fail "the gateway did not start: $(tail -n 3 "$dir/gateway.log")"
+    with_tls "$programs/etcd-clients" "$net.2" put 1 "$WARM_CALLS" 1 >/dev/null
+}
+
+ours_warm_keys() { # N
+    [[ -d $dir/keys ]] || ours_keys 100
+    [[ -e $dir/keys/warm-$1 ]] || ours_clients put "$1" "$WARM_CALLS" 1 >"$dir/keys/warm-$1"
+}
+
+ours_prepare() { # PHASE
+    await ours_fix_leader
+    case $1 in
+    cold_100) ours_keys 100 ;;
+    clients_100 | gets_100) ours_warm_keys 100 ;;
+    lone_put | lone_get) ours_warm_keys 1 ;;
+    large | lone_large) [[ -d $dir/c/gateway ]] || ours_gateway ;;
+    esac
+}
+
+ours_clients() {
+    if [[ $1 == large ]]; then
+        with_tls metered ours "$programs/etcd-clients" "$net.2" "$@"
+    else
+        as_ours metered ours "$programs/clients" "$dir/c/genesis.json" "$dir/keys" "$@"
     fi
+}
+
+# On a cluster of its own, with all parties 50 ms apart.
+ours_far_puts() {
+    WAN_BUILD=$build APM2_E2E_NET=$net XDG_CONFIG_HOME=$dir/config unshare --net --mount \
+        "$root/tests/e2e/wan" 1gbit 50 -- \
+        "$root/tests/bench/far_client" "$programs/clients" "$dir/far" "$runs" $((seconds - 1))
+}
+
+ours_load() {
+    local events=$1 node=() meter=()
+    local cluster=(--genesis "$dir/c/genesis.json" --key "$dir/c/operator.pem")
+    shift
+    [[ -z $has_counters ]] || meter=(metered ours)
     [[ ${phase-} != one_by_one ]] || set -- "$@" --one-by-one
     if [[ " $* " == *' --threads '* ]]; then
-        "$build/tests/bench/calls" --genesis "$dir/c/genesis.json" --key "$dir/c/operator.pem" "$@"
+        as_ours "$programs/calls" "${cluster[@]}" "$@"
         return
     fi
     [[ " $* " != *' --window 1 '* ]] || node=(--node 1) # one that does not lead
     [[ -z $victim ]] || node=(--node $((${victim#n} % 4)))
-    "$build/tests/bench/load" --genesis "$dir/c/genesis.json" --key "$dir/c/operator.pem" \
+    as_ours "${meter[@]}" "$programs/load" "${cluster[@]}" \
         --json --events "$events" "${node[@]}" "$@" |
         jq -c 'select(.rejected == 0) + {per_s: .bundles_per_s}'
 }
@@ -161,58 +279,86 @@ ours_leader() {
 ours_kill() { kill -9 "$(tr -dc 0-9 <"$dir/c/$1/run/apm2-consensus.lock")"; }
 ours_change() { apm2 consensus transfer-leadership --to "n$((${1#n} % 4 + 1))" >/dev/null; }
 
-# ---- release 0.2.0, with its own client library ----
+# ---- the baseline: release 0.3.0 or the tree of --baseline, with its own client library ----
 
-RELEASE_COMMIT=84d9a2ae
-release_build=${BENCH_RELEASE:-$root/build/bench-release/build}
+BASELINE_COMMIT=fbeba532
+baseline_tree=${given_baseline:-$root/build/bench-$BASELINE_COMMIT}
 
-release_compile() {
-    local source=${release_build%/build}
-    [[ -z ${BENCH_RELEASE-} && ! -e $source/is-built ]] || return 0
-    say "bench: building release 0.2.0"
-    mkdir -p "$source"
-    git -C "$root" archive "$RELEASE_COMMIT" | tar -x -C "$source" &&
-        "$root/scripts/quietly" "$source/scripts/build" node library tests/bench/{load,calls} &&
-        touch "$source/is-built" && return
-    say "bench: no column for release 0.2.0, which needs the git history and Debian 12"
+baseline_compile() {
+    [[ -z $given_baseline && ! -e $baseline_tree/is-built ]] || return 0
+    say "bench: building release 0.3.0, which takes a few minutes once"
+    mkdir -p "$baseline_tree"
+    git -C "$root" archive "$BASELINE_COMMIT" | tar -x -C "$baseline_tree" &&
+        "$root/scripts/quietly" "$baseline_tree/scripts/build" node library gateway &&
+        touch "$baseline_tree/is-built" && return
+    say "bench: cannot build 0.3.0 from the git history; name a built tree with --baseline"
     return 1
 }
 
-as_release() { # COMMAND...
-    local our_build=$build
-    local build=$release_build
+# It has its own folder and addresses, so that it can run beside ours.
+as_baseline() { # COMMAND...
+    # shellcheck disable=SC2034,SC2155 # for the command; next_net needs the outer net
+    local tree=$baseline_tree build=$baseline_tree/build dir=$dir/baseline net=$(next_net)
+    [[ -d $dir ]] || mkdir -m 711 "$dir"
     "$@"
 }
 
-release_begin() { release_compile && as_release ours_begin; }
-release_version() { echo "release: $(as_release apm2 version | sed -n 1p)"; }
-release_pids() { ours_pids; }
-release_ticks() { ours_ticks; }
-release_keys() { as_release ours_keys "$@"; }
-release_load() { as_release ours_load "$@"; }
-release_leader() { as_release ours_leader; }
-release_kill() { ours_kill "$@"; }
-release_change() { as_release ours_change "$@"; }
+baseline_begin() { baseline_compile && as_baseline ours_begin; }
+baseline_version() { echo "baseline: $(as_baseline apm2 version | sed -n 1p)"; }
+baseline_pids() { as_baseline ours_pids; }
+baseline_ticks() { as_baseline ours_ticks; }
+baseline_prepare() { as_baseline ours_prepare "$@"; }
+baseline_load() { as_baseline ours_load "$@"; }
+baseline_clients() { as_baseline ours_clients "$@"; }
+baseline_far_puts() { as_baseline ours_far_puts; }
+baseline_leader() { as_baseline ours_leader; }
+baseline_kill() { as_baseline ours_kill "$@"; }
+baseline_change() { as_baseline ours_change "$@"; }
 
-# ---- etcd: three members, durable, nothing signed ----
+# ---- etcd: three members, durable, with mutual TLS, nothing signed ----
 
-etcd_status() { curl -sf -d '{}' "http://$net.$1:2379/v3/maintenance/status"; }
-etcd_leads() { etcd_status "$1" | jq -en 'input | .leader == .header.member_id' >/dev/null; }
-
-etcd_start() { # MEMBER
-    local all="m1=http://$net.1:2380,m2=http://$net.2:2380,m3=http://$net.3:2380"
-    start "etcd$1" "$etcd" --name "m$1" --data-dir "$dir/etcd$1" --log-level error \
-        --listen-peer-urls "http://$net.$1:2380" --listen-client-urls "http://$net.$1:2379" \
-        --initial-advertise-peer-urls "http://$net.$1:2380" \
-        --advertise-client-urls "http://$net.$1:2379" --initial-cluster "$all"
+etcd_post() { # MEMBER PATH JSON
+    curl -sf -m 1 --noproxy '*' --cacert "$dir/tls.crt" --cert "$dir/tls.crt" \
+        --key "$dir/tls.key" -d "$3" "$etcd_client_scheme://$net.$1:$etcd_json_port/v3/$2"
 }
 
-etcd_begin() {
+etcd_status() { etcd_post "$1" maintenance/status '{}'; }
+etcd_leads() { etcd_status "$1" | jq -en 'input | .leader == .header.member_id' >/dev/null; }
+
+etcd_tls_options() { # PREFIX
+    printf '%s\n' "$1"{cert-file,trusted-ca-file}="$dir/tls.crt" "$1key-file=$dir/tls.key" \
+        "$1client-cert-auth"
+}
+
+etcd_start() { # MEMBER
+    local peers=$etcd_peer_scheme://$net clients=$etcd_client_scheme://$net.$1 options
+    mapfile -t options < <(
+        [[ $etcd_peer_scheme == http ]] || etcd_tls_options --peer-
+        [[ $etcd_client_scheme == http ]] || etcd_tls_options --
+        ((etcd_json_port == 2379)) || echo "--listen-client-http-urls=$clients:$etcd_json_port"
+    )
+    start "etcd$1" "$etcd" --name "m$1" --data-dir "$dir/etcd$1" --log-level error \
+        --listen-peer-urls "$peers.$1:2380" --initial-advertise-peer-urls "$peers.$1:2380" \
+        --listen-client-urls "$clients:2379" --advertise-client-urls "$clients:2379" \
+        --initial-cluster "m1=$peers.1:2380,m2=$peers.2:2380,m3=$peers.3:2380" "${options[@]}"
+}
+
+etcd_begin_with() { # SCHEME-OF-PEERS SCHEME-OF-CLIENTS PORT-OF-JSON
     local i
-    etcd=${BENCH_ETCD:-$("$root/scripts/debian-tool" etcd)} || return 1
+    etcd_peer_scheme=$1 etcd_client_scheme=$2 etcd_json_port=$3
+    etcd=${BENCH_ETCD:-$programs/etcd-server}
+    [[ -n ${BENCH_ETCD-} ]] || go_build etcd-go/server etcd-server || return 1
+    make_certificate || return 1
     for i in 1 2 3; do etcd_start "$i"; done
     for i in 1 2 3; do await etcd_status "$i" || return 1; done
     await etcd_leader
+}
+
+# If gRPC shares its TLS port with the JSON API, etcd serves it through Go's far slower HTTP server.
+etcd_begin() { etcd_begin_with https https 2381; }
+
+as_etcd_client() { # COMMAND...
+    if [[ $etcd_client_scheme == https ]]; then with_tls "$@"; else "$@"; fi
 }
 
 etcd_version() { "$etcd" --version | sed -n '1s/ Version://p'; }
@@ -227,51 +373,39 @@ etcd_leader() {
     return 1
 }
 
-# Its clients have no keys, but their program needs Go.
-etcd_keys() {
-    go build -C "$root/tests/e2e/etcd/go" -buildvcs=false -o "$build/tests/bench/etcd-clients" \
-        ./clients || say "bench: no figure for etcd's clients, which need go (https://go.dev/dl)"
-}
+etcd_prepare() { go_build etcd-go/clients etcd-clients || true; }
+etcd_clients() { as_etcd_client metered etcd "$programs/etcd-clients" "$net.$(etcd_leader)" "$@"; }
 
 # To the leader, as that is quickest; while it is killed, to the others.
 etcd_load() {
     local events=$1 doors i
     shift
     doors=("$net.$(etcd_leader)")
-    if [[ ${3-} == --clients ]]; then
-        "$build/tests/bench/etcd-clients" "${doors[0]}:2379" "$4" "$2"
-        return
-    fi
     [[ -z $victim ]] || doors=("$net.$((victim % 3 + 1))" "$net.$(((victim + 1) % 3 + 1))")
-    "$build/tests/bench/etcd" --events "$events" "${@/#--threads/--window}" "${doors[@]}"
+    as_etcd_client "$programs/etcd" --events "$events" "${@/#--threads/--window}" "${doors[@]}"
 }
 
 etcd_kill() { kill -9 "${started[$1 - 1]}"; }
+
+# ---- the same without TLS ----
+
+etcd_plain_begin() { etcd_begin_with http http 2381; }
+etcd_plain_version() { etcd_version; }
+etcd_plain_pids() { etcd_pids; }
+etcd_plain_ticks() { etcd_ticks; }
+etcd_plain_prepare() { etcd_prepare; }
+etcd_plain_load() { etcd_load "$@"; }
+etcd_plain_clients() { etcd_clients "$@"; }
+etcd_plain_leader() { etcd_leader; }
+etcd_plain_kill() { etcd_kill "$@"; }
 
 # ---- CometBFT: four validators, durable, signed; a Go program of ours (tests/bench/cometbft) ----
 
 cometbft() { "$build/tests/bench/cometbft" "$@"; }
 
-# The first time this takes minutes; Go's cache then serves every clone.
-cometbft_build() {
-    [[ ! -e $dir/built-cometbft ]] || return 0
-    command -v go >/dev/null || {
-        say "bench: no column for CometBFT: there is no go in PATH (https://go.dev/dl)"
-        return 1
-    }
-    say "bench: building CometBFT"
-    (cd "$root/tests/bench/cometbft" &&
-        go build -buildvcs=false -o "$build/tests/bench/cometbft" .) >"$dir/go.log" 2>&1 || {
-        tail -n 3 "$dir/go.log" >&2
-        say "bench: no column for CometBFT: go build failed, as above"
-        return 1
-    }
-    touch "$dir/built-cometbft"
-}
-
 cometbft_begin() {
     local i
-    cometbft_build && cometbft init "$dir/cometbft" "$net" || return 1
+    go_build cometbft cometbft && cometbft init "$dir/cometbft" "$net" || return 1
     for i in 1 2 3 4; do
         start "cometbft$i" "$build/tests/bench/cometbft" node "$dir/cometbft" "$net" "$i"
     done
@@ -285,6 +419,7 @@ cometbft_begin() {
 cometbft_version() {
     sed -n 's|.*/cometbft/cometbft v|CometBFT |p' "$root/tests/bench/cometbft/go.mod"
 }
+cometbft_prepare() { :; }
 cometbft_pids() { printf '%s\n' "${started[@]}"; }
 cometbft_ticks() { ticks_below "${started[@]}"; }
 cometbft_load() {

@@ -1,5 +1,5 @@
 # The rows of scripts/bench, tab-separated. Beside a figure: how many times better ours is.
-def figure: if . == null then "-" elif . >= 100 then round else . * 100 | round / 100 end | tostring;
+include "figure";
 def ratio($ours; $is_rate):
     if . == null or $ours == null or . == 0 or $ours == 0 then ""
     else (if $is_rate then $ours / . else . / $ours end) * 100 | round / 100 | "\(.)x" end;
@@ -7,14 +7,27 @@ def row($title; $phase; $key):
     (.phases[$phase] // {}) as $of | $of.ours[$key] as $ours
     | if all($of[]; .[$key] == null) then empty else
         [$title, ($ours | figure)]
-        + (["release", "floor", "etcd", "cometbft"]
+        + (["baseline", "etcd", "etcd_plain", "floor", "cometbft"]
            | map($of[.][$key] | figure, ratio($ours; $key == "per_s")))
       end;
-(["2x: ours is twice as good", "ours", "0.2.0", "", "floor", "", "etcd", "", "CometBFT", ""],
+(["2x: ours is twice as good", "ours", "baseline", "", "etcd", "", "no TLS", "", "floor", "",
+  "CometBFT", ""],
  row("100 clients, confirmed puts a second"; "clients_100"; "per_s"),
  row("  p50 ms"; "clients_100"; "p50_ms"),
  row("  CPU of all servers, us each"; "clients_100"; "cpu_us"),
  row("  CPU of the clients, us each"; "clients_100"; "client_cpu_us"),
+ row("the same with cold keys, a second"; "cold_100"; "per_s"),
+ row("  CPU of all servers, us each"; "cold_100"; "cpu_us"),
+ row("100 clients, confirmed gets a second"; "gets_100"; "per_s"),
+ row("  p50 ms"; "gets_100"; "p50_ms"),
+ row("  CPU of all servers, us each"; "gets_100"; "cpu_us"),
+ row("  CPU of the clients, us each"; "gets_100"; "client_cpu_us"),
+ row("8 clients, writes of 1 MiB a second"; "large"; "per_s"),
+ row("  CPU of all servers, us each"; "large"; "cpu_us"),
+ row("a lone confirmed put, p50 ms"; "lone_put"; "p50_ms"),
+ row("  CPU of all servers, us"; "lone_put"; "cpu_us"),
+ row("a lone confirmed get, p50 ms"; "lone_get"; "p50_ms"),
+ row("  CPU of all servers, us"; "lone_get"; "cpu_us"),
  row("64 threads, confirmed puts a second"; "threads_64"; "per_s"),
  row("  p50 ms"; "threads_64"; "p50_ms"),
  row("  CPU of all servers, us each"; "threads_64"; "cpu_us"),

@@ -1,5 +1,5 @@
 # The rows of scripts/bench --validators, tab-separated. CPU and bytes are the mean of the nodes.
-def figure: if . == null then "-" elif . >= 100 then round else . * 100 | round / 100 end;
+include "figure";
 .phases as $of | ([$of[] | keys[]] | unique | sort_by(tonumber)) as $sizes
 | def row($title; $phase; $key):
     [$sizes[] | $of[$phase][.][$key]] as $cells

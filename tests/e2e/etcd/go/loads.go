@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/rand"
 	"fmt"
 	"slices"
 	"strings"
@@ -68,7 +69,9 @@ func keepAlive() figures {
 }
 
 func renewalsBesideLargeWrites() figures {
-	renew, large := renewer(0), strings.Repeat("v", 1<<20)
+	random := make([]byte, 1<<20) // PostgreSQL would compress a repeated byte
+	must(rand.Read(random))
+	renew, large := renewer(0), string(random)
 	writer := connect(client(0).Endpoints()[0])
 	var alone, beside []float64
 	repeat(1, func(int) { alone = append(alone, timed(renew)) })

@@ -1,0 +1,33 @@
+# Which counts scripts/bench --counts records, and when their check fails. The input is the medians.
+include "figure";
+
+# As paths in counts.json. A get executes nothing, and the client of large writes is etcd's.
+def guarded:
+    [("lone_put", "lone_get", "one_at_a_time", "lone_large") as $phase
+     | ("messages", "bytes", "system_calls", "client_system_calls", "statements", "instructions")
+     | [$phase, .]]
+    - [["lone_get", "instructions"], ["lone_large", "client_system_calls"]]
+    | .[];
+
+# A get needs no statement, so it has only a share of those that idle services send. Counts below
+# this floor are not told apart. Any other count of 0 means that the counting is broken.
+def floor_of($path): if $path == ["lone_get", "statements"] then 0.2 else 0 end;
+
+def measured($path):
+    .phases[$path[0]].ours[$path[1]] | numbers | [., floor_of($path)] | max | select(. > 0);
+
+def to_record:
+    . as $medians
+    | reduce guarded as $path ({}; setpath($path; $medians
+        | measured($path) // error("\($path | join(" ")) was not counted") | figure | tonumber));
+
+def fault($now; $recorded):
+    if $now == null then "was not counted"
+    elif ($recorded | type) != "number" then "is not recorded"
+    elif $now * 5 >= $recorded * 6 then "has grown from \($recorded) to \($now | figure)"
+    else empty end;
+
+def report($recorded):
+    [guarded as $path | fault(measured($path) // null; $recorded | getpath($path))
+     | "FAILED \($path[0]): the count of \($path[1]) \(.)"]
+    | .[], "\(([guarded] | length) - length) passed, \(length) failed";
