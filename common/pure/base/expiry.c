@@ -8,13 +8,20 @@
 #define CHILDREN 4u
 #define GRANDCHILDREN 16u
 
+__extension__ typedef unsigned __int128 rank;
+
+static inline rank rank_of(struct expiry_entry entry)
+{
+    return (rank)entry.when_ms << 64 | entry.key;
+}
+
 /* Only the rare tie branches: the order of keys cannot be predicted. */
 static inline bool is_before(const struct expiry *expiry, struct expiry_entry a,
                              struct expiry_entry b)
 {
-    if (((a.when_ms ^ b.when_ms) | (a.key ^ b.key)) == 0)
+    if (__builtin_expect(a.key == b.key, false) && a.when_ms == b.when_ms)
         return memcmp(expiry->keys[a.slot].b, expiry->keys[b.slot].b, sizeof(struct hash)) < 0;
-    return (a.when_ms < b.when_ms) | ((a.when_ms == b.when_ms) & (a.key < b.key));
+    return rank_of(a) < rank_of(b);
 }
 
 static inline uint32_t earlier(const struct expiry *expiry, uint32_t a, uint32_t b)
@@ -67,28 +74,25 @@ static inline __attribute__((always_inline)) void prefetch_below(const struct ex
         __builtin_prefetch(&expiry->heap[first + i]);
 }
 
-static uint32_t sift_down(struct expiry *expiry, uint32_t index, struct expiry_entry entry)
+/* Moves the hole down to a leaf, and returns its place. */
+static uint32_t sink_hole(struct expiry *expiry, uint32_t index)
 {
-    for (;;) {
-        uint64_t first = (uint64_t)CHILDREN * index + 1;
-        if (first >= expiry->n)
-            return index;
+    for (uint64_t first; (first = (uint64_t)CHILDREN * index + 1) < expiry->n;) {
         prefetch_below(expiry, first);
         uint32_t child = earliest(expiry, (uint32_t)first);
-        if (!is_before(expiry, expiry->heap[child], entry))
-            return index;
         place(expiry, index, expiry->heap[child]);
         index = child;
     }
+    return index;
 }
 
-static void settle(struct expiry *expiry, uint32_t hole, struct expiry_entry entry)
+/* A renewed entry, and the last one, usually belong near the leaves. Searching from there saves a
+ * comparison at each level. The local copy lets the compiler keep the fields in registers. */
+static void settle(const struct expiry *expiry, uint32_t hole, struct expiry_entry entry)
 {
-    uint32_t index = sift_up(expiry, hole, entry);
+    struct expiry local = *expiry;
 
-    if (index == hole)
-        index = sift_down(expiry, hole, entry);
-    place(expiry, index, entry);
+    place(&local, sift_up(&local, sink_hole(&local, hole), entry), entry);
 }
 
 void expiry_set(struct expiry *expiry, uint32_t slot, uint64_t when_ms)

@@ -144,6 +144,10 @@ struct indirect_end indirect_end_of_lease(const struct authority *authority, uin
                                           struct lease_view *view)
 {
     const struct lease *lease = &authority->leases[slot];
+
+    if (hash_is_zero(&lease->session) && !root_has_ended(authority, lease) &&
+        share_find_released(authority, lease->payer) == SLOT_NONE)
+        return (struct indirect_end){.height = NOT_ENDED};
     const struct former_term own = own_term(authority, lease);
     const struct former_term session =
         hash_is_zero(&lease->session) ? own : session_term(authority, &lease->session);

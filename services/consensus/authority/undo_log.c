@@ -56,8 +56,8 @@ uint64_t undo_reference(const struct hash *key)
     return reference;
 }
 
-static struct undo_entry entry_of_row(const struct authority *authority, enum row_table table,
-                                      uint32_t slot)
+static inline struct undo_entry entry_of_row(const struct authority *authority,
+                                             enum row_table table, uint32_t slot)
 {
     struct undo_entry entry = {.reference =
                                    undo_reference(&rows_table(authority, table)->keys[slot]),
