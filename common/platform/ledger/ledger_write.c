@@ -3,6 +3,9 @@
 #include "common/pure/base/must.h"
 
 #define IF_FENCED DB_IF_FENCED(LEDGER_FENCE)
+#define INSERT_BLOCKS(values)                                                                      \
+    "INSERT INTO block (id, epoch, term, seq, height, parent, proposal, n_bundles, bundles,"       \
+    " n_bytes) SELECT " values " WHERE " IF_FENCED " ON CONFLICT (id) DO NOTHING"
 #define INSERT_BUNDLES                                                                             \
     "INSERT INTO bundle_index (bundle, height, position)"                                          \
     " SELECT * FROM unnest($2::bytea[], $3::bigint[], $4::bigint[]) WHERE " IF_FENCED
@@ -10,6 +13,7 @@
 enum {
     ADOPT_CHAIN,
     PUT_BLOCK,
+    PUT_BLOCKS,
     PUT_COMMITTED,
     PUT_SEGMENTS,
     PUT_BUNDLES,
@@ -23,11 +27,15 @@ enum {
 static const struct db_statement statements[] = {
     [ADOPT_CHAIN] = {"adopt_chain", "INSERT INTO chain (id, chain) SELECT 1, $2::bytea"
                                     " WHERE " IF_FENCED " ON CONFLICT (id) DO NOTHING"},
-    [PUT_BLOCK] = {"put_block", "INSERT INTO block (id, epoch, term, seq, height, parent, proposal,"
-                                " n_bundles, bundles, n_bytes)"
-                                " SELECT $2::bytea, $3::bigint, $4::bigint, $5::bigint, $6::bigint,"
-                                " $7::bytea, $8::bytea, $9::bigint, $10::bytea, $11::bigint"
-                                " WHERE " IF_FENCED " ON CONFLICT (id) DO NOTHING"},
+    [PUT_BLOCK] = {"put_block",
+                   INSERT_BLOCKS("$2::bytea, $3::bigint, $4::bigint, $5::bigint, $6::bigint,"
+                                 " $7::bytea, $8::bytea, $9::bigint, $10::bytea, $11::bigint")},
+    [PUT_BLOCKS] = {"put_block/many",
+                    INSERT_BLOCKS(
+                        "unnest($2::bytea[]), unnest($3::bigint[]), unnest($4::bigint[]),"
+                        " unnest($5::bigint[]), unnest($6::bigint[]), unnest($7::bytea[]),"
+                        " unnest($8::bytea[]), unnest($9::bigint[]), unnest($10::bytea[]),"
+                        " unnest($11::bigint[])")},
 
     /* A row that stands already is counted only if it names the same block: a committed
      * block is never replaced by another. */
@@ -270,6 +278,42 @@ uint32_t ledger_batch_queries(const struct ledger_batch *batch, uint64_t fence,
             query->params[query->n_params++] = db_array_param(&batch->columns[j]);
     }
     return n;
+}
+
+/* ---- many blocks ---- */
+
+/* The columns are the parameters of PUT_BLOCK after the fence. */
+void ledger_blocks_add(struct ledger_blocks *blocks, const struct ledger_row *row)
+{
+    const struct db_query one = ledger_write_block(0, row);
+
+    for (uint32_t i = 0; i < LEDGER_BLOCK_COLUMNS; i++) {
+        const struct db_param *value = &one.params[1 + i];
+        if (blocks->n == 0)
+            db_array_init(&blocks->columns[i], value->type == DB_U64 ? DB_OF_U64 : DB_OF_BYTES);
+        if (value->type == DB_U64)
+            db_array_add_u64(&blocks->columns[i], value->u64);
+        else
+            db_array_add(&blocks->columns[i], never_null(value->bytes));
+    }
+    blocks->n++;
+}
+
+struct db_query ledger_blocks_query(const struct ledger_blocks *blocks, uint64_t fence)
+{
+    struct db_query query = DB_QUERY(&statements[PUT_BLOCKS], db_u64(fence));
+
+    MUST(blocks->n > 0);
+    for (uint32_t i = 0; i < LEDGER_BLOCK_COLUMNS; i++)
+        query.params[query.n_params++] = db_array_param(&blocks->columns[i]);
+    return query;
+}
+
+void ledger_blocks_release(struct ledger_blocks *blocks)
+{
+    for (uint32_t i = 0; i < LEDGER_BLOCK_COLUMNS; i++)
+        db_array_release(&blocks->columns[i]);
+    blocks->n = 0;
 }
 
 /* ---- restore and repair ---- */

@@ -30,6 +30,20 @@ struct db_query ledger_write_epoch(uint64_t fence, uint64_t after, uint64_t epoc
 /* Removes the bodies from height `first` to `last` that were not committed. */
 struct db_query ledger_write_drop_losers(uint64_t fence, uint64_t first, uint64_t last);
 
+/* ---- the same as ledger_write_block, for many blocks in one statement ---- */
+
+#define LEDGER_BLOCK_COLUMNS 10u
+
+/* All zero at first. It copies what is added. */
+struct ledger_blocks {
+    uint32_t n;
+    struct db_array columns[LEDGER_BLOCK_COLUMNS];
+};
+
+void ledger_blocks_add(struct ledger_blocks *blocks, const struct ledger_row *row);
+struct db_query ledger_blocks_query(const struct ledger_blocks *blocks, uint64_t fence);
+void ledger_blocks_release(struct ledger_blocks *blocks);
+
 /* ---- the results of committed blocks, many at a time ---- */
 
 #define LEDGER_BATCH_COLUMNS 19u

@@ -23,6 +23,9 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
 
+/* Copying a larger block into an array costs more than a statement of its own. */
+#define BATCHED_BLOCK_BYTES_MAX (64u * KIB)
+
 /* The lot under way to the database; empty if there is none. */
 static struct lot *sent_lot(struct persist *persist)
 {
@@ -130,9 +133,9 @@ static void put_record(struct store *store, const struct lot *lot)
            &(struct db_call){STORE_SET_SAFETY, N_ELEMENTS(params), params, on_record, store});
 }
 
-static void put_block(struct store *store, const uint8_t *bytes, const struct kept_block *kept)
+static struct ledger_row row_of(const uint8_t *bytes, const struct kept_block *kept)
 {
-    const struct ledger_row row = {
+    return (struct ledger_row){
         .block = kept->id,
         .rank = kept->rank,
         .height = kept->height,
@@ -141,7 +144,23 @@ static void put_block(struct store *store, const uint8_t *bytes, const struct ke
         .n_bundles = kept->n_bundles,
         .bundles = span_of(bytes + kept->bundles_at, kept->end - kept->bundles_at),
     };
-    db_send(store->writer, ledger_write_block(db_fence_epoch(store->writer), &row), NULL, NULL);
+}
+
+static void put_blocks(struct store *store, const struct lot *lot)
+{
+    const uint64_t fence = db_fence_epoch(store->writer);
+    struct ledger_blocks small = {0};
+
+    for (uint32_t i = 0; i < lot->n_blocks; i++) {
+        const struct ledger_row row = row_of(lot->bytes.data, &lot->blocks[i]);
+        if (lot->n_blocks == 1 || row.bundles.size > BATCHED_BLOCK_BYTES_MAX)
+            db_send(store->writer, ledger_write_block(fence, &row), NULL, NULL);
+        else
+            ledger_blocks_add(&small, &row);
+    }
+    if (small.n > 0)
+        db_send(store->writer, ledger_blocks_query(&small, fence), NULL, NULL);
+    ledger_blocks_release(&small);
 }
 
 static void send(struct store *store)
@@ -162,8 +181,7 @@ static void send(struct store *store)
         put_claim(store);
     if (lot->record.size > 0)
         put_record(store, lot);
-    for (uint32_t i = 0; i < lot->n_blocks; i++)
-        put_block(store, lot->bytes.data, &lot->blocks[i]);
+    put_blocks(store, lot);
     db_commit(store->writer, on_commit, store);
 }
 

@@ -335,6 +335,7 @@ const struct sql_statement sql_writes[] = {
     {"^UPDATE fence SET journal", put_two, T_FENCE, SQL_FENCED},
     {"^UPDATE safety", set_safety, T_SAFETY, SQL_FENCED},
     {"^INSERT INTO chain", insert_if_new, T_CHAIN, SQL_FENCED},
+    {"n_bytes) SELECT unnest(", insert_new_rows, T_BLOCK, SQL_FENCED},
     {"^INSERT INTO block (", insert_if_new, T_BLOCK, SQL_FENCED},
     {"INSERT INTO epoch_proof", put_epoch, T_EPOCH, SQL_FENCED},
     {"^INSERT INTO committed (", insert_new_rows, T_COMMITTED, SQL_FENCED},
