@@ -10,12 +10,6 @@
 #include "services/consensus/replica/replica_host.h"
 #include "services/consensus/commit/kept_outcomes.h"
 
-/* The shortest time between two transactions of rows, unless somebody waits for them: many rows
- * cost as little as one. */
-#define ROWS_PACE_MS 100u
-/* So many go at once, however, so that they are written before votes have to wait for them. */
-#define ROWS_PACE_BLOCKS (UNRECORDED_BLOCKS_MAX / 2)
-
 /* ---- blocks and their bodies ---- */
 
 static struct hash id_at(struct span ids, uint32_t i)
@@ -313,6 +307,7 @@ void commit_end_block(struct committer *committer)
     MUST(log->n_rows < COMMIT_LOG_MAX);
     executed_row_init(&log->rows[log->n_rows++], &entry, log->running.views, executed);
     add_anchor_if_due(committer, &log->rows[log->n_rows - 1]);
+    rows_pace_note_block(&committer->pace, clock_mono_ms());
     free(log->running.views);
     log->running.views = NULL;
 
@@ -332,15 +327,19 @@ void commit_start(struct committer *committer, uint64_t recorded_height)
     committer->log->recorded_height = recorded_height;
 }
 
+static uint64_t rows_due_ms(const struct committer *committer)
+{
+    return rows_pace_due_ms(&committer->pace, committer->log->n_rows, UNRECORDED_BLOCKS_MAX);
+}
+
 uint64_t commit_rows_due(const struct committer *committer, bool is_awaited, uint64_t now_ms)
 {
     const struct commit_log *log = committer->log;
 
     if (log->n_rows == 0 || log->n_rows_sent > 0 || !store_can_commit(committer->store))
         return 0;
-    bool is_time = is_awaited || log->n_rows >= ROWS_PACE_BLOCKS ||
-                   commit_log_rows_bytes(log) >= ROWS_BATCH_BYTES ||
-                   now_ms >= log->rows_sent_ms + ROWS_PACE_MS;
+    bool is_time = is_awaited || commit_log_rows_bytes(log) >= ROWS_BATCH_BYTES ||
+                   now_ms >= rows_due_ms(committer);
     uint32_t n = is_time ? commit_log_rows_due(log) : 0;
     return n > 0 ? log->rows[n - 1].row.height : 0;
 }
@@ -352,7 +351,7 @@ void commit_send_rows(struct committer *committer, uint64_t now_ms)
 
     for (uint32_t i = 0; i < n; i++)
         rows[i] = committer->log->rows[i].row;
-    committer->log->rows_sent_ms = now_ms;
+    committer->pace.sent_ms = now_ms;
     committer->log->n_rows_sent = n;
     store_commit(committer->store, rows, n);
 }
@@ -370,6 +369,7 @@ void commit_on_rows(struct committer *committer, uint64_t height)
     }
     committer->log->recorded_height = height;
     committer->log->n_rows -= n;
+    committer->pace.n_meanwhile = committer->log->n_rows;
     committer->log->n_rows_sent = 0;
     memmove(committer->log->rows, committer->log->rows + n,
             committer->log->n_rows * sizeof(committer->log->rows[0]));
@@ -381,5 +381,5 @@ uint64_t commit_deadline(const struct committer *committer)
 
     if (commit_log_can_execute(committer->log))
         return 0; /* at once: the last turn used up its time */
-    return waits ? committer->log->rows_sent_ms + ROWS_PACE_MS : CLOCK_NEVER;
+    return waits ? rows_due_ms(committer) : CLOCK_NEVER;
 }

@@ -10,6 +10,7 @@
 #include "common/platform/metric/metric.h"
 #include "services/consensus/commit/commit_log.h"
 #include "services/consensus/commit/persist.h"
+#include "services/consensus/commit/rows_pace.h"
 #include "services/consensus/commit/waste.h"
 #include "services/consensus/driver/driver.h"
 #include "services/consensus/mempool/mempool.h"
@@ -43,6 +44,7 @@ struct committer {
     struct persister *persister;
 
     uint64_t anchored_stretch; /* replica_work / ANCHOR_WORK after the last block */
+    struct rows_pace pace;
     struct waste waste;
 };
 
