@@ -331,7 +331,10 @@ void payload_build(struct payloads *payloads, const struct action *action)
             mempool_pick(payloads->mempool, &chain, &budget, &filter, payloads->built_ids);
     struct mempool_size size = size_of(payloads, payloads->built_ids, payloads->n_built);
     payloads->built = (struct block_size){block_size_cost(size.cost, size.bytes), now_ms};
-    payloads->gathering = gathering_after(payloads->n_built, rtt_ms, now_ms);
+    /* TIMER 9 allows half a heartbeat. */
+    const struct gathering_block block = {payloads->n_built, now_ms, rtt_ms,
+                                          payloads->driver->config.heartbeat_ms * 3 / 10};
+    gathering_begin(&payloads->gathering, &block);
     input.built.parent = payloads->built_on = action->build.parent;
     input.built.payload_root = merkle_root_of_hashes(payloads->built_ids, payloads->n_built);
     input.built.is_empty = payloads->n_built == 0;
@@ -391,11 +394,16 @@ static struct due_block find_due(const struct payloads *payloads)
 static bool waits_for_more(struct payloads *payloads)
 {
     const struct core_view *view = &payloads->driver->view;
+    const uint32_t n_bundles = mempool_size(payloads->mempool).bundles;
+    const bool is_certified = !hash_eq(&view->high_block, &payloads->built_on);
     const struct gathering_facts facts = {
         .now_ms = clock_mono_ms(),
-        .is_certified = !hash_eq(&view->high_block, &payloads->built_on),
-        .has_enough = !view->is_leader || blocks_to_hold_all(payloads) > 1 ||
-                      mempool_size(payloads->mempool).bundles >= GATHERING_ENOUGH};
+        .is_certified = is_certified,
+        .is_committed = is_certified && hash_eq(&view->high_block, &view->committed.block),
+        .has_enough =
+            !view->is_leader || blocks_to_hold_all(payloads) > 1 || n_bundles >= GATHERING_ENOUGH,
+        .n_bundles = n_bundles,
+    };
 
     return gathering_goes_on(&payloads->gathering, &facts);
 }
