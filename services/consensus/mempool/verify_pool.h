@@ -22,7 +22,7 @@ struct verify_pool_config {
     uint32_t n_threads; /* 1..VERIFY_THREADS_MAX */
     uint32_t jobs_max;  /* queued, running and not yet drained; half of them validators' */
     uint64_t bytes_max; /* of their bodies; likewise */
-    /* A bundle of up to this size that finds the pool empty is checked at once, by the caller.
+    /* A bundle of up to this size that finds the threads idle is checked at once, by the caller.
      * Waking a thread and being woken by it would take longer. */
     uint32_t at_once_bytes_max;
     /* The results of a client's signer that has so much inside come out apart from the others, by
@@ -34,6 +34,8 @@ struct verify_pool_config {
 #define VERIFY_THREADS_MAX 64u
 /* A few events, and too small for more than a few signatures. */
 #define VERIFY_AT_ONCE_BYTES_MAX 1024u
+/* Between two drains. So many take about 2 ms if their keys have no tables. */
+#define VERIFY_AT_ONCE_MAX 32u
 #define VERIFY_BULK_BYTES (64u * KIB)
 
 enum apm_err verify_pool_start(const struct verify_pool_config *config,
@@ -46,8 +48,8 @@ enum apm_err verify_pool_submit(struct verify_pool *pool, const struct verify_jo
 /* Readable while results wait. */
 int verify_pool_fd(const struct verify_pool *pool);
 
-/* The result of such a check waits, so the caller need not poll first. No other bundle is checked
- * at once until it is drained. */
+/* The results of such checks wait. The descriptor does not show them, so the caller has to drain
+ * them before it sleeps. */
 bool verify_pool_has_checked_at_once(const struct verify_pool *pool);
 
 /* Moves up to `max` results out, with their bodies; returns how many. */

@@ -324,7 +324,7 @@ START_TEST(stops_with_work_inside)
 }
 END_TEST
 
-START_TEST(only_a_small_bundle_in_an_empty_pool_is_checked_at_once)
+START_TEST(only_small_bundles_are_checked_at_once_while_the_threads_are_idle)
 {
     struct hash id;
     struct verify_job done;
@@ -335,10 +335,11 @@ START_TEST(only_a_small_bundle_in_an_empty_pool_is_checked_at_once)
     ck_assert_int_eq(verify_pool_start(&config, &pool), APM_OK);
     spoil_signature(first);
     ck_assert_int_eq(submit(first, 1), APM_OK);
-    ck_assert(verify_pool_has_checked_at_once(pool) && is_readable());
+    ck_assert(verify_pool_has_checked_at_once(pool) && !is_readable());
     ck_assert_int_eq(submit(second, 2), APM_OK);
     for (uint64_t tag = 1; tag <= 2; tag++) {
-        ck_assert_uint_eq(await(&done, 1), 1);
+        ck_assert_uint_eq(verify_pool_drain(pool, &done, 1), 1);
+        ck_assert(is_readable() == (tag == 1));
         ck_assert_uint_eq(done.tag, tag);
         ck_assert_int_eq(done.verdict, tag == 1 ? BUNDLE_BAD_SIGNATURE : BUNDLE_OK);
         ck_assert(!verify_pool_has_checked_at_once(pool));
@@ -352,7 +353,7 @@ START_TEST(only_a_small_bundle_in_an_empty_pool_is_checked_at_once)
 END_TEST
 
 UNIT_MAIN("verify_pool", fixture, cleanup, {
-    tcase_add_test(tc, only_a_small_bundle_in_an_empty_pool_is_checked_at_once);
+    tcase_add_test(tc, only_small_bundles_are_checked_at_once_while_the_threads_are_idle);
     tcase_add_loop_test(tc, verdicts, 0, N_ELEMENTS(rows));
     tcase_add_loop_test(tc, each_job_comes_out_once, 1, 5);
     tcase_add_loop_test(tc, full_says_busy, 0, 2);
