@@ -119,7 +119,7 @@ function check_static(text) {
     if (FILENAME == "common/platform/signature/sig_check.c")
         return
     # Sessions that know nothing of one another find their common engine there.
-    if (FILENAME == "services/libapm2/engine/engine_pool.c")
+    if (FILENAME ~ /^services\/libapm2\/(engine\/engine_pool|base\/process_id)\.c$/)
         return
     if (text ~ /^(typedef|extern|enum |_Static_assert|static_assert)/)
         return

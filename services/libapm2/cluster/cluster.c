@@ -7,6 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
+#include "services/libapm2/base/process_id.h"
 #include "services/libapm2/apm2_command.h"
 #include "services/libapm2/cluster/cluster.h"
 
@@ -23,7 +24,7 @@ uint32_t member_index(const struct membership *members, const char *node)
 
 bool cluster_is_inherited(const struct apm2_cluster *cluster)
 {
-    return cluster->process != 0 && cluster->process != getpid();
+    return cluster->process != 0 && cluster->process != process_id();
 }
 
 static bool fail_to_read(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text)

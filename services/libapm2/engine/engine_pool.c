@@ -1,10 +1,10 @@
 /* The engines of this process, which its sessions share. A forked child begins with none. */
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "services/libapm2/base/process_id.h"
 #include "services/libapm2/engine/engine.h"
 
 static pthread_once_t fork_handlers_once = PTHREAD_ONCE_INIT;
@@ -12,8 +12,6 @@ static pthread_mutex_t pool_mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct list pool;
 /* A process id alone does not tell a child from its ancestors: ids are used again. */
 static uint64_t fork_count;
-/* The kernel clears it in a child, even if no fork handler runs. NULL: the kernel cannot. */
-static _Atomic pid_t *_Atomic known_process;
 
 static void lock_pool(void)
 {
@@ -34,28 +32,7 @@ static void forget_parent(void)
 
 static void set_fork_handlers(void)
 {
-    void *page =
-        mmap(NULL, sizeof(pid_t), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-
     MUST(pthread_atfork(lock_pool, unlock_pool, forget_parent) == 0);
-    if (page == MAP_FAILED)
-        return;
-    if (madvise(page, sizeof(pid_t), MADV_WIPEONFORK) == 0)
-        known_process = page;
-    else
-        (void)munmap(page, sizeof(pid_t));
-}
-
-/* Nearly every public function asks, and getpid is a system call. */
-static pid_t this_process(void)
-{
-    _Atomic pid_t *known = known_process;
-
-    if (known == NULL)
-        return getpid();
-    if (*known == 0)
-        *known = getpid();
-    return *known;
 }
 
 uint64_t engine_pool_fork_count(void)
@@ -65,7 +42,7 @@ uint64_t engine_pool_fork_count(void)
 
 bool engine_is_inherited(const struct engine *engine)
 {
-    return engine->fork_count != fork_count || engine->process != this_process();
+    return engine->fork_count != fork_count || engine->process != process_id();
 }
 
 /* The program may change its directory. Links are not resolved: a new key may come by a new link.
