@@ -7,7 +7,7 @@
 #define JOBS_MAX 1024u
 #define STACK_BYTES ((size_t)8 * MIB)
 #define GUARD_BYTES ((size_t)64 * KIB)
-/* Room for the frames of `suspend` and swapcontext. */
+/* Room for the frames of `suspend` and the jump. */
 #define FRAME_BYTES 1024u
 /* A job that is woken begins within this time, so jobs run in many orders. */
 #define WAKE_US 40u
@@ -15,17 +15,22 @@
 uint64_t true_us;
 struct job *this_job;
 
-static ucontext_t scheduler;
+/* swapcontext makes a system call, so a context only starts a job. The fortified longjmp would
+ * refuse to change the stack. */
+_Noreturn void jump_to_stack(jmp_buf target, int value) __asm__("_longjmp");
+
+static jmp_buf scheduler;
 static struct job *jobs[JOBS_MAX];
 static uint8_t *spare_stacks[JOBS_MAX];
 static uint32_t n_jobs, n_spare_stacks;
 
 static __attribute__((noinline)) void suspend(void)
 {
-    int saved = errno;
+    volatile int saved = errno;
 
     this_job->stack_low = (uint8_t *)__builtin_frame_address(0) - FRAME_BYTES;
-    MUST(swapcontext(&this_job->context, &scheduler) == 0);
+    if (_setjmp(this_job->suspended) == 0)
+        jump_to_stack(scheduler, 1);
     errno = saved;
 }
 
@@ -143,11 +148,20 @@ static void complete_fork(struct job *parent)
     struct job *child = parent->new_child;
 
     child->forked_from = parent;
-    child->context = parent->context;
+    memcpy(child->suspended, parent->suspended, sizeof(child->suspended));
     child->stack_top = parent->stack_top;
     child->stack_low = parent->stack_low;
     save_stack(child);
     parent->new_child = NULL;
+}
+
+static __attribute__((noinline)) void switch_to_this_job(void)
+{
+    if (_setjmp(scheduler) != 0)
+        return;
+    if (this_job->stack_low != NULL)
+        jump_to_stack(this_job->suspended, 1);
+    MUST(setcontext(&this_job->context) == 0);
 }
 
 /* A stack holds pointers into itself, so a forked child has to run at its parent's addresses. */
@@ -156,7 +170,7 @@ static __attribute__((noinline)) void resume(struct job *job)
     if (job->forked_from != NULL)
         exchange_stacks(job->forked_from, job);
     this_job = job;
-    MUST(swapcontext(&scheduler, &job->context) == 0);
+    switch_to_this_job();
     this_job = NULL;
     if (job->forked_from != NULL)
         exchange_stacks(job, job->forked_from);

@@ -7,6 +7,7 @@
 #ifndef APM2_WHOLE_JOB_H
 #define APM2_WHOLE_JOB_H
 
+#include <setjmp.h>
 #include <ucontext.h>
 
 #include "tests/whole/system/trace.h"
@@ -56,7 +57,8 @@ struct job {
     struct job *forked_from; /* whose stack addresses it shares; or NULL */
     struct job *new_child;
     uint8_t *stack_copy;
-    ucontext_t context;
+    ucontext_t context; /* of its start */
+    jmp_buf suspended;
 };
 
 extern uint64_t true_us;     /* since the run began */
