@@ -23,6 +23,7 @@ platform_sources = files(
 )
 # What the client library does not use.
 node_platform_sources = files(
+  'os/heap_pool.c',
   'db/db.c', 'db/db_array.c', 'db/db_connect.c', 'db/db_console.c', 'db/db_group.c', 'db/db_pipeline.c', 'db/db_session.c',
   'db/conninfo.c', 'db/db_open.c', 'db/db_watch.c', 'db/migrate.c',
   'ledger/ledger_observations.c',

@@ -4,6 +4,8 @@
 
 #include "common/platform/net/bus_socket.h"
 #include "common/platform/net/connection_guard.h"
+#include "common/platform/net/zmq_hooks.h"
+#include "common/platform/os/heap_pool.h"
 #include "common/pure/base/must.h"
 
 /* In: a client's frames may be large and clients many. Out: a block's outcomes go
@@ -22,6 +24,7 @@ struct client_listener {
     void *router;
     bool is_router_used; /* for the loop */
     struct connection_guard *guard;
+    struct heap_pool heap_pool; /* of the whole process, which has one listener */
     uint64_t refused;
     uint16_t port;
     uint32_t admitted_max;
@@ -97,6 +100,7 @@ void client_listener_destroy(struct client_listener **listener)
 
 uint32_t client_listener_turn(struct client_listener *listener, uint64_t now_ms)
 {
+    heap_pool_turn(&listener->heap_pool, zmq_hooks_read_bytes(), now_ms);
     return guard_turn(listener->guard, now_ms);
 }
 

@@ -172,6 +172,11 @@ uint64_t zmq_hooks_n_alarms(void)
     return atomic_load(&n_alarms);
 }
 
+uint64_t zmq_hooks_read_bytes(void)
+{
+    return atomic_load(&read_bytes);
+}
+
 /* ---- what stands outside the encryption ---- */
 
 struct stream {

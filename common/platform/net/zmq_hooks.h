@@ -38,5 +38,7 @@ bool zmq_hooks_hold_for(void *context);
 int zmq_hooks_open_alarm(void);
 /* Grows with each ring, before the descriptor becomes readable. 0: no alarm is open. */
 uint64_t zmq_hooks_n_alarms(void);
+/* From the network, by all our contexts. */
+uint64_t zmq_hooks_read_bytes(void);
 
 #endif
