@@ -15,7 +15,7 @@ platform_sources = files(
   'proof/proof_content.c', 'proof/proof_read.c', 'proof/proof_report.c', 'proof/proof_verify.c',
   'proof/proof_write.c', 'proof/record_proof.c', 'schema/record_json.c',
   'schema/definition_diff.c', 'schema/definition_json.c', 'schema/step_json.c', 'schema/schema_row.c', 'schema/value_json.c',
-  'json/json_show.c', 'schema/policy_json.c',
+  'json/json_show.c', 'json/read_json.c', 'schema/policy_json.c',
   'net/bus.c', 'net/bus_held.c', 'net/bus_line.c', 'net/bus_proof.c', 'net/bus_socket.c',
   'net/client_connection.c', 'net/client_listener.c', 'net/connection_guard.c',
   'net/connection_kernel.c', 'net/connection_rank.c', 'net/dialer.c', 'net/endpoint.c', 'net/greeting.c',

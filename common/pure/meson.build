@@ -8,7 +8,7 @@ pure_sources = files(
   'ed25519/curve.c', 'ed25519/ed25519.c', 'ed25519/field.c', 'ed25519/field_invert.c',
   'etcd/etcd_name.c', 'etcd/etcd_term.c',
   'object/object_edit.c', 'object/object_fact.c', 'stream/stream_objects.c',
-  'read/row.c', 'read/vouched.c',
+  'read/row.c', 'read/typed_read.c', 'read/vouched.c',
   'event/bundle.c', 'event/bundle_check.c', 'event/cost.c', 'event/event.c', 'event/event_payload.c', 'event/outcome.c', 'event/reader.c', 'event/rights.c',
   'event/approval.c', 'event/lease_id.c', 'event/refusal.c', 'read/query_table.c', 'event/rotation.c',
   'cert/cert.c', 'cert/cert_codec.c', 'cert/epoch_proof.c', 'cert/epoch_proof_codec.c',
@@ -30,7 +30,7 @@ pure_sources = files(
   'state/state_certificate.c', 'state/state_manifest.c',
   'step/step.c',
   'stream/eras.c', 'stream/stream_cursor.c', 'stream/stream_entry.c', 'stream/stream_filter.c',
-  'stream/name_run.c', 'stream/stream_tally.c',
+  'stream/body_wait.c', 'stream/name_run.c', 'stream/stream_tally.c',
 )
 common_pure = static_library('common_pure', pure_sources,
   c_pch: precompiled,

@@ -25,6 +25,7 @@
 #include "services/consensus/peers/serve.h"
 #include "services/consensus/pruning/history_server.h"
 #include "services/consensus/pruning/pruner.h"
+#include "services/consensus/query/query.h"
 #include "services/consensus/reads/reads.h"
 #include "services/consensus/replica/replica_host.h"
 #include "services/consensus/roster/roster.h"
@@ -154,7 +155,7 @@ CONSENSUS_MESSAGES(NODE_HANDLER)
 #undef NODE_HANDLER
 
 /* queries.c. Answers a query whose handler in schemas/queries.def is NOW. */
-enum apm_err node_answer(struct node *node, struct span verb, struct span args,
+enum apm_err node_answer(struct node *node, enum query_id id, struct query_args *args,
                          struct buf *ret_body);
 extern const struct admin_query node_queries[];
 

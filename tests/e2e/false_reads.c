@@ -12,11 +12,19 @@
  *   silent    nothing
  *   refuse    DENIED to readers, and REJECTED to those who submit a bundle
  *   old       it knows only the questions of version 0.1
+ *   body      one false bit in the body of a page, or in a large item of a stream
+ *   digest    false digests of those
+ *   withhold  nothing in place of a reply with such a body
+ *   abridge   the true digest in place of such a body
  *   all       one of these for each question
+ *
+ * Each of the four lies about bodies is logged as "false_body" when it is told.
  */
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/read_json.h"
 #include "common/platform/os/log.h"
 #include "common/pure/event/outcome.h"
 #include "services/consensus/query/query.h"
@@ -30,18 +38,20 @@
 #define UNKNOWN_QUESTION                                                                           \
     "{\"message\":\"this question is answered only on the node's host, or to an actor's key\"}"
 
-bool real_ask(struct reads *reads, const struct client_ref *client, const struct key *connection,
-              const struct wire_read *message) __asm__("__real_reads_ask_as_actor");
-bool false_ask(struct reads *reads, const struct client_ref *client, const struct key *connection,
-               const struct wire_read *message) __asm__("__wrap_reads_ask_as_actor");
+void real_ask(struct reads *reads, const struct client_ref *client, const struct key *connection,
+              struct read_request *request) __asm__("__real_reads_ask_as_actor");
+void false_ask(struct reads *reads, const struct client_ref *client, const struct key *connection,
+               struct read_request *request) __asm__("__wrap_reads_ask_as_actor");
 void real_reply(struct clients *clients, const struct client_ref *client, enum apm_err err,
                 struct span body) __asm__("__real_clients_answer");
 void false_reply(struct clients *clients, const struct client_ref *client, enum apm_err err,
                  struct span body) __asm__("__wrap_clients_answer");
 void real_send_page(struct clients *clients, const struct client_ref *client,
-                    const struct wire_page *page) __asm__("__real_clients_answer_page");
+                    const struct typed_reply *reply,
+                    bool is_typed) __asm__("__real_read_reply_send");
 void false_send_page(struct clients *clients, const struct client_ref *client,
-                     const struct wire_page *page) __asm__("__wrap_clients_answer_page");
+                     const struct typed_reply *reply,
+                     bool is_typed) __asm__("__wrap_read_reply_send");
 void real_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,
                  const struct wire_submit *submit) __asm__("__real_clients_submit");
 void false_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,
@@ -68,8 +78,9 @@ static struct memory {
 
 enum lie false_reads_choose(const struct roster *roster)
 {
-    static const char *const names[] = {"invent", "hide",   "reorder", "details",
-                                        "past",   "silent", "refuse",  "old"};
+    static const char *const names[] = {"invent", "hide",   "reorder",  "details",
+                                        "past",   "silent", "refuse",   "old",
+                                        "body",   "digest", "withhold", "abridge"};
     char path[512], word[16] = "";
 
     (void)snprintf(path, sizeof(path), "%s/%s", getenv("FALSE_READS"),
@@ -101,37 +112,54 @@ static const struct question *find_question(const struct client_ref *client)
     return is_it && question->lie != LIE_NONE ? question : NULL;
 }
 
-static bool is_released(struct span verb)
+static bool is_released(enum query_id id)
 {
-    return !span_eq(verb, log_text("page")) && !span_eq(verb, log_text("namespaces")) &&
-           !span_eq(verb, log_text("parameters"));
+    return id != QUERY_page && id != QUERY_namespaces && id != QUERY_parameters;
 }
 
-bool false_ask(struct reads *reads, const struct client_ref *client, const struct key *connection,
-               const struct wire_read *message)
+void false_reads_note(const struct client_ref *client, const struct read_request *request,
+                      enum lie lie)
 {
-    const struct span parts[] = {message->verb, message->args};
-    struct client_ref asker = *client;
+    struct question *question = place_of(client);
+    struct buf text;
 
-    if (is_honest() || !query_needs_actor(query_named(message->verb)))
-        return real_ask(reads, client, connection, message);
-    asker.request = message->request;
-    struct question *question = place_of(&asker);
-    json_t *args = admin_args(message->args);
+    buf_init(&text, JSON_BYTES_MAX);
+    if (request->message->id == WIRE_page_request)
+        read_json_print_args(&(struct typed_read){.page = request->message->page_request}, &text);
+    else
+        (void)buf_append_span(&text, request->args.text);
+    const struct span parts[] = {span_of(&request->id, sizeof(request->id)), buf_span(&text)};
+    json_t *args = admin_args(buf_span(&text));
     json_decref(question->args);
-    *question = (struct question){
-        client->route.connection, message->request, false_reads_choose(reads->roster),
-        args != NULL ? args : json_object(), hash_tagged("test/topic", parts, N_ELEMENTS(parts))};
+    *question = (struct question){client->route.connection, client->request, lie,
+                                  args != NULL ? args : json_object(),
+                                  hash_tagged("test/topic", parts, N_ELEMENTS(parts))};
+    buf_release(&text);
+}
+
+void false_reads_refuse_unknown(struct clients *clients, const struct client_ref *client)
+{
+    real_reply(clients, client, APM_ERR_DENIED, log_text(UNKNOWN_QUESTION));
+}
+
+void false_ask(struct reads *reads, const struct client_ref *client, const struct key *connection,
+               struct read_request *request)
+{
+    if (is_honest()) {
+        real_ask(reads, client, connection, request);
+        return;
+    }
+    false_reads_note(client, request, false_reads_choose(reads->roster));
+    const struct question *question = place_of(client);
     const struct memory *memory = &memories[question->topic.b[0]];
     if (question->lie == LIE_PAST && hash_eq(&memory->topic, &question->topic))
-        real_reply(reads->clients, &asker, APM_OK, log_text(memory->answer));
+        real_reply(reads->clients, client, APM_OK, log_text(memory->answer));
     else if (question->lie == LIE_REFUSE)
-        real_reply(reads->clients, &asker, APM_ERR_DENIED, log_text("{\"message\":\"go away\"}"));
-    else if (question->lie == LIE_OLD && !is_released(message->verb))
-        real_reply(reads->clients, &asker, APM_ERR_DENIED, log_text(UNKNOWN_QUESTION));
+        real_reply(reads->clients, client, APM_ERR_DENIED, log_text("{\"message\":\"go away\"}"));
+    else if (question->lie == LIE_OLD && !is_released(request->id))
+        false_reads_refuse_unknown(reads->clients, client);
     else if (question->lie != LIE_SILENT)
-        return real_ask(reads, client, connection, message);
-    return true;
+        real_ask(reads, client, connection, request);
 }
 
 static void remember(const struct question *question, struct span body)
@@ -153,7 +181,7 @@ void false_reply(struct clients *clients, const struct client_ref *client, enum 
         real_reply(clients, client, APM_OK, log_text("{\"seq\":1,\"outcome\":\"APPLIED\"}"));
         return;
     }
-    if (question == NULL || err != APM_OK) {
+    if (question == NULL || err != APM_OK || lie_is_about_bodies(question->lie)) {
         real_reply(clients, client, err, body);
         return;
     }
@@ -167,12 +195,26 @@ void false_reply(struct clients *clients, const struct client_ref *client, enum 
     json_decref(answer);
 }
 
-void false_send_page(struct clients *clients, const struct client_ref *client,
-                     const struct wire_page *page)
+static struct wire_position_reply falsify_position(const struct question *question,
+                                                   const struct wire_position_reply *position)
 {
-    const struct question *question = find_question(client);
-    const char *name =
-        question != NULL ? json_string_value(json_object_get(question->args, "table")) : NULL;
+    struct buf text;
+
+    buf_init(&text, KIB);
+    read_json_print_position(position, &text);
+    remember(question, buf_span(&text));
+    json_t *answer = admin_args(buf_span(&text));
+    (void)false_answer(question->lie, question->args, answer);
+    const struct wire_position_reply result = {.at_height = json_u64(answer, "at_height"),
+                                               .time_ms = json_u64(answer, "time_ms")};
+    json_decref(answer);
+    buf_release(&text);
+    return result;
+}
+
+static struct wire_page falsify_page(const struct question *question, const struct wire_page *page)
+{
+    const char *name = json_string_value(json_object_get(question->args, "table"));
     struct wire_page result = *page;
     enum row_table table;
 
@@ -186,7 +228,28 @@ void false_send_page(struct clients *clients, const struct client_ref *client,
         memset((uint8_t *)(uintptr_t)page->details.data, 2, page->details.size);
     else if (question->lie != LIE_OLD)
         result.digest.b[0]++;
-    real_send_page(clients, client, &result);
+    return result;
+}
+
+/* A position in JSON is changed by false_reply. */
+void false_send_page(struct clients *clients, const struct client_ref *client,
+                     const struct typed_reply *reply, bool is_typed)
+{
+    const struct question *question = find_question(client);
+    struct typed_reply result = *reply;
+
+    if (question != NULL && lie_is_about_bodies(question->lie)) {
+        const bool is_false = false_body(question->lie, &result);
+        if (is_false)
+            LOG_INFO("false_body", F_U64("request", client->request));
+        if (is_false && question->lie == LIE_WITHHOLD)
+            return;
+    } else if (question != NULL && reply->kind == REPLY_PAGE) {
+        result.page = falsify_page(question, &reply->page);
+    } else if (question != NULL && reply->kind == REPLY_POSITION && is_typed) {
+        result.position = falsify_position(question, &reply->position);
+    }
+    real_send_page(clients, client, &result, is_typed);
 }
 
 void false_submit(struct clients *clients, const struct client_ref *from, const struct key *origin,

@@ -18,12 +18,12 @@
 #include "tests/e2e/false_answers.h"
 #include "tests/e2e/honest.h"
 
-bool real_follow(struct streams *streams, const struct client_ref *client,
+void real_follow(struct streams *streams, const struct client_ref *client,
                  const struct key *connection,
-                 const struct wire_read *message) __asm__("__real_streams_ask_as_actor");
-bool false_follow(struct streams *streams, const struct client_ref *client,
+                 struct read_request *request) __asm__("__real_streams_ask_as_actor");
+void false_follow(struct streams *streams, const struct client_ref *client,
                   const struct key *connection,
-                  const struct wire_read *message) __asm__("__wrap_streams_ask_as_actor");
+                  struct read_request *request) __asm__("__wrap_streams_ask_as_actor");
 void real_add(struct stream_answer *answer, const struct stream_question *question,
               const struct stream_segment *segment) __asm__("__real_stream_answer_add");
 void false_add(struct stream_answer *answer, const struct stream_question *question,
@@ -38,22 +38,26 @@ struct lease_event {
 
 static enum lie lie = LIE_NONE; /* as chosen for the last question */
 
-bool false_follow(struct streams *streams, const struct client_ref *client,
-                  const struct key *connection, const struct wire_read *message)
+void false_follow(struct streams *streams, const struct client_ref *client,
+                  const struct key *connection, struct read_request *request)
 {
     struct asker asker = {.client = *client};
 
-    if (is_honest())
-        return real_follow(streams, client, connection, message);
-    if (query_named(message->verb) != QUERY_stream)
-        return false;
+    if (is_honest()) {
+        real_follow(streams, client, connection, request);
+        return;
+    }
     lie = false_reads_choose(streams->reads->roster);
-    asker.client.request = message->request;
+    if (lie_is_about_bodies(lie)) {
+        false_reads_note(client, request, lie);
+        lie = LIE_NONE;
+    }
     if (lie == LIE_REFUSE)
         reads_refuse(streams->reads, &asker, APM_ERR_DENIED, "go away", NULL);
-    else if (lie != LIE_SILENT && lie != LIE_OLD)
-        return real_follow(streams, client, connection, message);
-    return lie != LIE_OLD;
+    else if (lie == LIE_OLD)
+        false_reads_refuse_unknown(streams->reads->clients, client);
+    else if (lie != LIE_SILENT)
+        real_follow(streams, client, connection, request);
 }
 
 static void grant(struct stream_entry *entry, struct span holder, struct lease_event *event)

@@ -5,7 +5,8 @@
 #include "common/pure/stream/stream_tally.h"
 #include "tests/fuzz/form.h"
 
-/* The same page from two validators is confirmed whole, and from one not at all. */
+/* The same page from two validators is confirmed up to its first digest, and from one not at all.
+ */
 static void count(const struct wire_stream_page *page)
 {
     struct stream_tally tally;
@@ -20,7 +21,11 @@ static void count(const struct wire_stream_page *page)
     for (; stream_tally_next(&tally, &item); n++)
         if (wire_decode_as(WIRE_stream_record, item, &record) == WIRE_OK)
             MUST(stream_topic_of(record.event).resource.size <= EVENT_RESOURCE_MAX);
-    MUST(n == page->items.n && tally.next == page->end && tally.contradictors == 0);
+    MUST(tally.contradictors == 0);
+    if (stream_page_has_digests(page))
+        MUST(n < page->items.n && stream_tally_missing(&tally).vouchers == (1u << 3 | 1u << 1));
+    else
+        MUST(n == page->items.n && tally.next == page->end);
 }
 
 static void read_eras(struct span bytes)

@@ -9,7 +9,7 @@ whole_sources = files(
   'system/files.c', 'system/job.c', 'system/log.c', 'system/process.c', 'system/saver.c',
   'system/heap.c', 'system/threads.c', 'system/trace.c',
   'net/bus.c', 'net/client_connection.c', 'net/client_listener.c', 'net/http.c', 'net/net.c',
-  'net/sibling.c', 'net/zmq.c',
+  'net/read_forms.c', 'net/sibling.c', 'net/zmq.c',
   'database/libpq.c', 'database/server.c',
   'run/founding.c', 'run/run.c', 'run/site.c',
   'faults/faults.c', 'faults/governance.c', 'faults/liars.c',
@@ -19,7 +19,7 @@ whole_sources = files(
   'workloads/neighbour.c', 'checkers/expected.c', 'checkers/turns.c',
   'checkers/answers.c', 'checkers/history.c', 'checkers/nodes.c', 'checkers/retention.c',
   '../e2e/crooked_proposal.c', '../e2e/false_answers.c', '../e2e/false_proofs.c',
-  '../e2e/false_reads.c', '../e2e/false_streams.c',
+  '../e2e/false_bodies.c', '../e2e/false_reads.c', '../e2e/false_streams.c',
 )
 whole_wraps = custom_target('whole_wraps', input: whole_sources, output: 'wraps.txt',
   command: [find_program('wraps.sh'), '@INPUT@'], capture: true)

@@ -1,6 +1,7 @@
 #include "common/pure/stream/stream_tally.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/stream/stream_digest.h"
 
 void stream_tally_begin(struct stream_tally *tally, uint32_t n, uint32_t needed, uint64_t next)
 {
@@ -45,13 +46,30 @@ bool stream_page_is_sound(const struct wire_stream_page *page, uint64_t from)
     return from <= page->end && page->end <= INT64_MAX;
 }
 
+bool stream_page_has_digests(const struct wire_stream_page *page)
+{
+    struct wire_stream_digest digest;
+    size_t cursor = 0;
+    struct span item;
+
+    while (blobs_next(&page->items, &cursor, &item))
+        if (wire_decode_as(WIRE_stream_digest, item, &digest) == WIRE_OK)
+            return true;
+    return false;
+}
+
 /* Moves on to the claim's first item at `next` or above. */
 static void skip_to(struct stream_claim *claim, uint64_t next)
 {
     while (blobs_next(&claim->items, &claim->cursor, &claim->item)) {
         claim->position = position_of(claim->item);
-        if (claim->position >= next)
-            return;
+        if (claim->position < next)
+            continue;
+        claim->is_digest =
+            wire_decode_as(WIRE_stream_digest, claim->item, &claim->digest) == WIRE_OK;
+        if (!claim->is_digest)
+            claim->digest = (struct wire_stream_digest){.size = 0};
+        return;
     }
     *claim = (struct stream_claim){.end = claim->end};
 }
@@ -107,24 +125,50 @@ static void pass_quiet_positions(struct stream_tally *tally)
             refute(tally, i);
 }
 
-static bool is_agreed(const struct stream_tally *tally, uint32_t seat)
+static bool is_digest_of(const struct wire_stream_digest *digest, struct stream_claim *body)
 {
-    const struct stream_claim *claim = &tally->claims[seat];
-    uint32_t n_alike = 0;
-
-    if (!stream_tally_is_waiting(tally, seat) || claim->position != tally->next)
+    if (digest->size != body->item.size)
         return false;
-    for (uint32_t i = seat; i < tally->n; i++)
-        n_alike += span_eq(tally->claims[i].item, claim->item);
-    return n_alike >= tally->needed;
+    if (body->digest.size == 0)
+        body->digest = stream_digest_of(body->position, body->item);
+    return hash_eq(&digest->digest, &body->digest.digest);
 }
 
-static void pass_item(struct stream_tally *tally, struct span item)
+static bool are_alike(struct stream_claim *one, struct stream_claim *other)
+{
+    if (one->is_digest == other->is_digest)
+        return one == other || span_eq(one->item, other->item);
+    return one->is_digest ? is_digest_of(&one->digest, other) : is_digest_of(&other->digest, one);
+}
+
+static bool has_next_item(const struct stream_tally *tally, uint32_t seat)
+{
+    return stream_tally_is_waiting(tally, seat) && tally->claims[seat].position == tally->next;
+}
+
+/* The validators that claim the same item at `next` as this one. 0: they are too few. */
+static uint64_t find_vouchers(struct stream_tally *tally, uint32_t seat)
+{
+    uint64_t vouchers = 0;
+    uint32_t n = 0;
+
+    if (!has_next_item(tally, seat))
+        return 0;
+    for (uint32_t i = 0; i < tally->n; i++) {
+        if (!has_next_item(tally, i) || !are_alike(&tally->claims[seat], &tally->claims[i]))
+            continue;
+        vouchers |= UINT64_C(1) << i;
+        n++;
+    }
+    return n >= tally->needed ? vouchers : 0;
+}
+
+static void pass_item(struct stream_tally *tally, uint64_t vouchers)
 {
     tally->next++;
     for (uint32_t i = 0; i < tally->n; i++) {
         struct stream_claim *claim = &tally->claims[i];
-        if (span_eq(claim->item, item))
+        if ((vouchers >> i & 1) != 0)
             skip_to(claim, tally->next);
         else if (claim->end >= tally->next)
             refute(tally, i);
@@ -135,11 +179,29 @@ bool stream_tally_next(struct stream_tally *tally, struct span *ret_item)
 {
     pass_quiet_positions(tally);
     for (uint32_t i = 0; i < tally->n; i++) {
-        if (!is_agreed(tally, i))
+        const uint64_t vouchers = tally->claims[i].is_digest ? 0 : find_vouchers(tally, i);
+        if (vouchers == 0)
             continue;
         *ret_item = tally->claims[i].item;
-        pass_item(tally, *ret_item);
+        pass_item(tally, vouchers);
         return true;
     }
     return false;
+}
+
+struct stream_missing stream_tally_missing(struct stream_tally *tally)
+{
+    for (uint32_t i = 0; i < tally->n; i++) {
+        const uint64_t vouchers = tally->claims[i].is_digest ? find_vouchers(tally, i) : 0;
+        if (vouchers != 0)
+            return (struct stream_missing){vouchers, tally->claims[i].digest.size};
+    }
+    return (struct stream_missing){.vouchers = 0};
+}
+
+void stream_tally_forget(struct stream_tally *tally, uint64_t seats)
+{
+    for (uint32_t i = 0; i < tally->n; i++)
+        if ((seats >> i & 1) != 0)
+            tally->claims[i] = (struct stream_claim){.end = 0};
 }

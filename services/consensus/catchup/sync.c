@@ -469,7 +469,7 @@ void sync_on_pruned(struct syncer *sync, uint32_t from, const struct wire_pruned
         fail(sync, from);
 }
 
-enum apm_err query_from_state(struct syncer *sync, struct span args, struct buf *ret_body)
+enum apm_err query_from_state(struct syncer *sync, struct query_args *args, struct buf *ret_body)
 {
     const uint64_t height = sync->driver->view.committed.height;
 

@@ -18,6 +18,7 @@
 #include "services/consensus/driver/driver.h"
 #include "services/consensus/epochs/epochs.h"
 #include "services/consensus/peers/peers.h"
+#include "services/consensus/query/query.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/verify/verify.h"
 
@@ -69,7 +70,7 @@ bool sync_take(struct syncer *sync, uint32_t from, const struct wire_range *rang
 void sync_on_range(struct syncer *sync, uint32_t from, const struct wire_range *range);
 void sync_on_pruned(struct syncer *sync, uint32_t from, const struct wire_pruned *pruned);
 /* An operator lets the node give up its stored blocks for a state. Only with "is_meant". */
-enum apm_err query_from_state(struct syncer *sync, struct span args, struct buf *ret_body);
+enum apm_err query_from_state(struct syncer *sync, struct query_args *args, struct buf *ret_body);
 const struct staged_block *sync_staged(const struct syncer *sync, const struct hash *id);
 
 /* ---- offer.c ---- */

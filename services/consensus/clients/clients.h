@@ -21,6 +21,7 @@
 #include "services/consensus/mempool/mempool.h"
 #include "services/consensus/mempool/verify_pool.h"
 #include "services/consensus/peers/outbox.h"
+#include "services/consensus/query/query.h"
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/signer/statements.h"
@@ -133,8 +134,8 @@ void clients_reply(struct clients *clients, const struct client_ref *client,
 /* The answer to a question. */
 void clients_answer(struct clients *clients, const struct client_ref *client, enum apm_err err,
                     struct span body);
-void clients_answer_page(struct clients *clients, const struct client_ref *client,
-                         const struct wire_page *page);
+void clients_send_message(struct clients *clients, const struct client_ref *client, enum wire_id id,
+                          const void *message);
 void clients_send(struct clients *clients, const struct client_ref *client, struct span frame);
 /* Sends what has been collected for clients that read batches. Each turn ends with it. */
 void clients_flush(struct clients *clients);
@@ -153,11 +154,11 @@ WARN_UNUSED enum apm_err quorum_guard_check(const struct clients *clients,
 /* Would the guard refuse the bundle if only these validators worked? */
 bool quorum_guard_objects(const struct clients *clients, const struct bundle_view *bundle,
                           uint64_t working);
-enum apm_err query_force(struct clients *clients, struct span args, struct buf *ret_body);
+enum apm_err query_force(struct clients *clients, struct query_args *args, struct buf *ret_body);
 
 /* root_change.c: submits an approved NamespaceRootReplaced under the validator's key. Answers the
  * ticket once the bundle is in the mempool. */
-void root_change_begin(struct clients *clients, uint64_t ticket, struct span args);
+void root_change_begin(struct clients *clients, uint64_t ticket, struct query_args *args);
 
 /* recent_outcome.c: answers from memory, now or once the bundle's block is executed, and takes the
  * waiter. False: only the database can tell. */

@@ -11,7 +11,7 @@
 /* The command submits the change at once; this leaves time to type a passphrase. */
 #define FORCE_MS 120000u
 
-enum apm_err query_force(struct clients *clients, struct span args, struct buf *ret_body)
+enum apm_err query_force(struct clients *clients, struct query_args *args, struct buf *ret_body)
 {
     if (!query_hash(args, "content", &clients->forced)) {
         admin_error_body(ret_body, "content: 64 hex digits expected", NULL);

@@ -64,8 +64,8 @@ void clients_send(struct clients *clients, const struct client_ref *client, stru
     }
 }
 
-static void send_message(struct clients *clients, const struct client_ref *client, enum wire_id id,
-                         const void *message)
+void clients_send_message(struct clients *clients, const struct client_ref *client, enum wire_id id,
+                          const void *message)
 {
     size_t size = wire_encode(id, message, clients->frame, FRAME_BYTES_MAX);
 
@@ -79,16 +79,7 @@ void clients_answer(struct clients *clients, const struct client_ref *client, en
     const char *name = apm_err_name(err);
     const struct wire_answer answer = {client->request, span_of(name, strlen(name)), body};
 
-    send_message(clients, client, WIRE_answer, &answer);
-}
-
-void clients_answer_page(struct clients *clients, const struct client_ref *client,
-                         const struct wire_page *page)
-{
-    struct wire_page message = *page;
-
-    message.request = client->request;
-    send_message(clients, client, WIRE_page, &message);
+    clients_send_message(clients, client, WIRE_answer, &answer);
 }
 
 void clients_reply(struct clients *clients, const struct client_ref *client,
@@ -103,7 +94,7 @@ void clients_reply(struct clients *clients, const struct client_ref *client,
     };
 
     if (err != APM_OK || !client->is_quiet)
-        send_message(clients, client, WIRE_submit_reply, &reply);
+        clients_send_message(clients, client, WIRE_submit_reply, &reply);
 }
 
 void clients_wait_again(struct clients *clients, struct waiter *waiter, const struct hash *bundle)
@@ -125,7 +116,7 @@ static void send_outcome(struct clients *clients, const struct client_ref *clien
     struct wire_outcome message = *outcome;
 
     message.request = client->request;
-    send_message(clients, client, WIRE_outcome, &message);
+    clients_send_message(clients, client, WIRE_outcome, &message);
 }
 
 static void find_leases(const struct clients *clients, const struct bundle_view *bundle,

@@ -22,16 +22,15 @@ struct root_change {
     uint8_t bundle[BUNDLE_ROOM];
 };
 
-static bool read_payload(struct span args, struct root_change *change,
+static bool read_payload(struct query_args *args, struct root_change *change,
                          union event_payload *ret_payload)
 {
-    json_t *json = admin_args(args);
+    const json_t *json = query_json(args);
     const char *hex = json_string_value(json_object_get(json, "payload"));
     size_t size = hex != NULL ? strlen(hex) / 2 : 0;
     bool is_read =
         size > 0 && size <= sizeof(change->payload) && hex_decode(hex, size, change->payload);
 
-    json_decref(json);
     return is_read && event_payload_decode(EVENT_NamespaceRootReplaced,
                                            span_of(change->payload, size), ret_payload)
                               .verdict == PAYLOAD_OK;
@@ -135,7 +134,7 @@ static void on_signed(void *context, uint64_t ticket, const struct sig *signatur
     finish(clients, ticket, APM_OK, hash_to_text(&job.id).text);
 }
 
-static enum apm_err ask_signer(struct clients *clients, uint64_t ticket, struct span args,
+static enum apm_err ask_signer(struct clients *clients, uint64_t ticket, struct query_args *args,
                                struct error_detail *ret_detail)
 {
     struct statement statement = {
@@ -160,7 +159,7 @@ static enum apm_err ask_signer(struct clients *clients, uint64_t ticket, struct 
     return APM_OK;
 }
 
-void root_change_begin(struct clients *clients, uint64_t ticket, struct span args)
+void root_change_begin(struct clients *clients, uint64_t ticket, struct query_args *args)
 {
     struct error_detail detail = {""};
 

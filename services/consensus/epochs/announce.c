@@ -22,13 +22,13 @@ static bool is_unannounced(const struct epochs *epochs)
            newest_epoch(epochs) <= 1;
 }
 
-bool announce_hold(struct epochs *epochs, const struct client_ref *asker,
-                   const struct wire_query *query)
+bool announce_hold(struct epochs *epochs, const struct client_ref *asker, enum query_id id,
+                   struct span args)
 {
     struct announcement *announcement = &epochs->announcement;
 
-    if (query->request != FOLLOW_REQUEST || !is_unannounced(epochs) ||
-        !span_eq(query->verb, log_text("epochs")) || !span_eq(query->args, log_text(FOLLOW_ARGS)) ||
+    if (asker->request != FOLLOW_REQUEST || !is_unannounced(epochs) || id != QUERY_epochs ||
+        !span_eq(args, log_text(FOLLOW_ARGS)) ||
         announcement->n_askers == N_ELEMENTS(announcement->askers))
         return false;
     if (announcement->n_askers == 0)
@@ -43,11 +43,11 @@ bool announce_is_due(const struct epochs *epochs)
     return epochs->announcement.is_wanted && is_unannounced(epochs);
 }
 
-bool announce_defers(const struct epochs *epochs, struct span args)
+bool announce_defers(const struct epochs *epochs, struct query_args *args)
 {
     char op[ID_BYTES_MAX + 1] = "";
 
-    return announce_is_due(epochs) && args.size <= KIB && query_text(args, "op", op) &&
+    return announce_is_due(epochs) && args->text.size <= KIB && query_text(args, "op", op) &&
            strcmp(op, "late") == 0 && query_u64(args, "limit", 0) == 1;
 }
 
@@ -59,7 +59,9 @@ void announce_turn(struct epochs *epochs, uint64_t now_ms)
     if (announcement->n_askers == 0 || (is_unannounced(epochs) && now_ms < announcement->until_ms))
         return;
     buf_init(&body, JSON_BYTES_MAX);
-    const enum apm_err err = query_epochs(epochs, log_text(FOLLOW_ARGS), &body);
+    struct query_args args = {.text = log_text(FOLLOW_ARGS)};
+    const enum apm_err err = query_epochs(epochs, &args, &body);
+    query_args_release(&args);
     for (uint32_t i = 0; i < announcement->n_askers; i++)
         clients_answer(epochs->clients, &announcement->askers[i], err, buf_span(&body));
     announcement->n_askers = 0;

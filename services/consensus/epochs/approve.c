@@ -32,7 +32,7 @@ static void refuse(const struct epochs *epochs, uint64_t ticket, enum apm_err er
     buf_release(&body);
 }
 
-void approve_begin(struct epochs *epochs, uint64_t ticket, struct span args)
+void approve_begin(struct epochs *epochs, uint64_t ticket, struct query_args *args)
 {
     struct statement statement = {
         .size = APPROVAL_STATEMENT_BYTES, .done = answer, .context = epochs, .ticket = ticket};

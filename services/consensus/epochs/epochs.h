@@ -16,10 +16,12 @@
 #include "common/platform/service/service.h"
 #include "common/pure/cert/epoch_proof.h"
 #include "common/pure/event/outcome.h"
+#include "common/pure/read/query_table.h"
 #include "services/consensus/clients/clients.h"
 #include "services/consensus/driver/driver.h"
 #include "services/consensus/peers/outbox.h"
 #include "services/consensus/peers/peers.h"
+#include "services/consensus/query/query.h"
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/signer/statements.h"
@@ -198,8 +200,8 @@ bool newest_hear_card(struct epochs *epochs, const json_t *hex);
 /* ---- visiting.c ---- */
 
 /* Answered to anybody. */
-enum apm_err query_epochs(struct epochs *epochs, struct span args, struct buf *ret_body);
-enum apm_err query_learn(struct epochs *epochs, struct span args, struct buf *ret_body);
+enum apm_err query_epochs(struct epochs *epochs, struct query_args *args, struct buf *ret_body);
+enum apm_err query_learn(struct epochs *epochs, struct query_args *args, struct buf *ret_body);
 void visiting_turn(struct epochs *epochs, uint64_t now_ms);
 uint64_t visiting_deadline(const struct epochs *epochs);
 void visiting_stop(struct epochs *epochs);
@@ -258,19 +260,20 @@ bool outcasts_have_quorum(const struct epochs *epochs);
 /* Follows the pause file. */
 void pause_read(struct epochs *epochs);
 void pause_end(struct epochs *epochs);
-enum apm_err query_pause(struct epochs *epochs, struct span args, struct buf *ret_body);
-enum apm_err query_standing(const struct epochs *epochs, struct span args, struct buf *ret_body);
+enum apm_err query_pause(struct epochs *epochs, struct query_args *args, struct buf *ret_body);
+enum apm_err query_standing(const struct epochs *epochs, struct query_args *args,
+                            struct buf *ret_body);
 
 /* ---- announce.c ---- */
 
 /* Returns true if the query is a released client's, and announce_turn will answer it. */
-bool announce_hold(struct epochs *epochs, const struct client_ref *asker,
-                   const struct wire_query *query);
+bool announce_hold(struct epochs *epochs, const struct client_ref *asker, enum query_id id,
+                   struct span args);
 /* Whether this node should ask the validators to begin epoch 2. */
 bool announce_is_due(const struct epochs *epochs);
 /* Whether to refuse this query of observations for now. 0.3.0 sends it before a report, and takes
  * any answer to mean that the rules which it knows of are current. */
-bool announce_defers(const struct epochs *epochs, struct span args);
+bool announce_defers(const struct epochs *epochs, struct query_args *args);
 void announce_turn(struct epochs *epochs, uint64_t now_ms);
 
 /* ---- joining.c ---- */
@@ -282,8 +285,8 @@ void joining_turn(struct epochs *epochs, uint64_t now_ms);
 /* ---- recover.c, approve.c: what operators bring ---- */
 
 /* T0 says who goes on, and from where. */
-enum apm_err query_recover(struct epochs *epochs, struct span args, struct buf *ret_body);
+enum apm_err query_recover(struct epochs *epochs, struct query_args *args, struct buf *ret_body);
 /* The node's key signs that its operators want a change of the validators. Answers the ticket. */
-void approve_begin(struct epochs *epochs, uint64_t ticket, struct span args);
+void approve_begin(struct epochs *epochs, uint64_t ticket, struct query_args *args);
 
 #endif

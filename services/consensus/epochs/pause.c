@@ -36,7 +36,7 @@ void pause_end(struct epochs *epochs)
 }
 
 /* {"hold_ms": N} also pauses the node for so long, in case the command that asks is killed. */
-enum apm_err query_pause(struct epochs *epochs, struct span args, struct buf *ret_body)
+enum apm_err query_pause(struct epochs *epochs, struct query_args *args, struct buf *ret_body)
 {
     uint64_t hold_ms = query_u64(args, "hold_ms", 0);
 

@@ -130,10 +130,10 @@ static enum apm_err follow(struct epochs *epochs, const struct epoch_proof *proo
 
 /* {"proof": hex, "cards": [...], "more": bool}. The cards of many validators do not fit into one
  * query: with "more" the recovery is only checked, and these cards are kept. */
-enum apm_err query_recover(struct epochs *epochs, struct span args, struct buf *ret_body)
+enum apm_err query_recover(struct epochs *epochs, struct query_args *args, struct buf *ret_body)
 {
     struct epoch_proof *proof = mem_new(1, sizeof(*proof));
-    json_t *given = admin_args(args);
+    const json_t *given = query_json(args);
     enum apm_err err = APM_OK;
 
     if (epochs->driver->phase != NODE_RUNNING)
@@ -152,7 +152,6 @@ enum apm_err query_recover(struct epochs *epochs, struct span args, struct buf *
         err = follow(epochs, proof, ret_body);
     if (err == APM_OK)
         err = admin_body(json_pack("{s:I}", "epoch", (json_int_t)proof->recovery.epoch), ret_body);
-    json_decref(given);
     free(proof);
     return err;
 }

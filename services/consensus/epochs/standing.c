@@ -20,7 +20,8 @@ static uint64_t highest_epoch(const struct epochs *epochs)
     return kept > proven ? kept : proven;
 }
 
-enum apm_err query_standing(const struct epochs *epochs, struct span args, struct buf *ret_body)
+enum apm_err query_standing(const struct epochs *epochs, struct query_args *args,
+                            struct buf *ret_body)
 {
     const struct tip *tip = &epochs->driver->view.committed;
     const struct kept_proof *recovery = recovery_last(epochs);

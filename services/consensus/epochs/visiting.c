@@ -48,19 +48,18 @@ static void add_recovery(const struct epochs *epochs, json_t *message)
 }
 
 /* False: the visitor's card is forged. */
-static bool hear_question(struct epochs *epochs, struct span args, uint64_t *ret_after)
+static bool hear_question(struct epochs *epochs, struct query_args *args, uint64_t *ret_after)
 {
-    json_t *question = admin_args(args);
+    const json_t *question = query_json(args);
     bool is_good = newest_hear_card(epochs, json_object_get(question, "card"));
 
     if (!json_field_u64(question, "after", INT64_MAX, ret_after))
         *ret_after = 0;
     recovery_compare(epochs, json_object_get(question, "recovery"));
-    json_decref(question);
     return is_good;
 }
 
-enum apm_err query_epochs(struct epochs *epochs, struct span args, struct buf *ret_body)
+enum apm_err query_epochs(struct epochs *epochs, struct query_args *args, struct buf *ret_body)
 {
     uint64_t after = 0;
 
@@ -85,16 +84,15 @@ enum apm_err query_epochs(struct epochs *epochs, struct span args, struct buf *r
     return admin_body(answer, ret_body);
 }
 
-enum apm_err query_learn(struct epochs *epochs, struct span args, struct buf *ret_body)
+enum apm_err query_learn(struct epochs *epochs, struct query_args *args, struct buf *ret_body)
 {
 
     if (epochs->driver->phase != NODE_RUNNING) {
         admin_error_body(ret_body, "this node is not running consensus yet", "try again");
         return APM_ERR_BUSY;
     }
-    json_t *news = admin_args(args);
+    const json_t *news = query_json(args);
     bool is_good = newest_read(epochs, news);
-    json_decref(news);
     if (is_good)
         return admin_body(json_pack("{s:I, s:b}", "epoch", (json_int_t)newest_epoch(epochs),
                                     "goes_on", recovery_has_rival(epochs)),

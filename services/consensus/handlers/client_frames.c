@@ -4,7 +4,6 @@
 
 #include "common/platform/json/json_read.h"
 #include "common/platform/os/clock.h"
-#include "common/platform/os/log.h"
 #include "common/pure/base/bucket.h"
 #include "services/consensus/query/query.h"
 #include "common/pure/event/refusal.h"
@@ -49,9 +48,9 @@ static enum apm_err refuse_closed(enum query_id id, struct buf *ret_body)
 
 /* A stranger's forgery costs one check: no other proof over its connection is looked at. */
 static enum apm_err answer_open(struct node *node, const struct client_ref *client,
-                                const struct wire_query *query, struct buf *ret_body)
+                                struct read_request *query, struct buf *ret_body)
 {
-    const enum query_id id = query_named(query->verb);
+    const enum query_id id = query->id;
     const bool takes_proofs = query_audience(id) == AUDIENCE_PROVER;
 
     if (!takes_proofs && query_audience(id) != AUDIENCE_ANYBODY)
@@ -59,9 +58,9 @@ static enum apm_err answer_open(struct node *node, const struct client_ref *clie
     bool may_forge = takes_proofs && client->kind == CLIENT_DOOR;
     if (may_forge && client_listener_blamed(node->clients.listener, &client->route))
         return APM_ERR_DENIED;
-    enum apm_err err = admit(node, takes_proofs, query->args, ret_body);
+    enum apm_err err = admit(node, takes_proofs, query->args.text, ret_body);
     if (err == APM_OK)
-        err = node_answer(node, query->verb, query->args, ret_body);
+        err = node_answer(node, id, &query->args, ret_body);
     if (err == APM_ERR_REJECTED && may_forge) {
         client_listener_blame(node->clients.listener, &client->route);
         metric_add(node->env->metrics, METRIC_peer_refused_total, LABEL_stranger, 1);
@@ -69,18 +68,15 @@ static enum apm_err answer_open(struct node *node, const struct client_ref *clie
     return err;
 }
 
-static void on_query(struct node *node, const struct client_ref *client,
-                     const struct wire_query *query)
+static void on_query(struct node *node, const struct client_ref *client, struct read_request *query)
 {
-    struct client_ref asker = *client;
     struct buf body;
 
-    asker.request = query->request;
-    if (announce_hold(&node->epochs, &asker, query))
+    if (announce_hold(&node->epochs, client, query->id, query->args.text))
         return;
     buf_init(&body, JSON_BYTES_MAX);
     enum apm_err err = answer_open(node, client, query, &body);
-    clients_answer(&node->clients, &asker, err, buf_span(&body));
+    clients_answer(&node->clients, client, err, buf_span(&body));
     buf_release(&body);
 }
 
@@ -90,36 +86,40 @@ static bool may_lag(const struct node *node, const struct client_ref *client)
     return client->currency != CURRENCY_CONFIRMED && node->driver.phase != NODE_LOADING;
 }
 
-static void refuse_unchecked(struct node *node, struct client_ref client, uint64_t request,
-                             enum apm_err err)
+static void refuse_unchecked(struct node *node, const struct client_ref *client, enum apm_err err)
 {
-    client.request = request;
-    reads_refuse(&node->reads, &(struct asker){.client = client}, err, CLIENTS_RECHECK_TEXT,
+    reads_refuse(&node->reads, &(struct asker){.client = *client}, err, CLIENTS_RECHECK_TEXT,
                  "try again, or ask another node");
 }
 
-static void refuse_full(struct node *node, struct client_ref client, uint64_t request)
+static void refuse_full(struct node *node, const struct client_ref *client)
 {
-    client.request = request;
-    reads_refuse(&node->reads, &(struct asker){.client = client}, APM_ERR_BUSY,
+    reads_refuse(&node->reads, &(struct asker){.client = *client}, APM_ERR_BUSY,
                  REFUSAL_CONNECTIONS_TEXT, NULL);
 }
 
-static void refuse_unannounced(struct node *node, struct client_ref client, uint64_t request)
+static void refuse_unannounced(struct node *node, const struct client_ref *client)
 {
-    client.request = request;
-    reads_refuse(&node->reads, &(struct asker){.client = client}, APM_ERR_NOT_CURRENT,
+    reads_refuse(&node->reads, &(struct asker){.client = *client}, APM_ERR_NOT_CURRENT,
                  "the validators have yet to prove their rules to clients of version 0.3.0",
                  "try again when a quorum works, or upgrade the client");
 }
 
-static bool asks_for_unknown_key(const struct node *node, const struct wire_query *query)
+static enum apm_err hold(struct node *node, const struct client_ref *client,
+                         const struct key *origin, const struct read_request *request)
+{
+    /* All members of the union begin at one address. */
+    return clients_recheck(&node->clients, client, origin, request->message->id,
+                           &request->message->read);
+}
+
+static bool asks_for_unknown_key(const struct node *node, struct read_request *query)
 {
     struct actor_view actor;
     struct key key;
 
-    return span_eq(query->verb, log_text("account")) && query->args.size <= KIB &&
-           query_key(query->args, "actor", &key) &&
+    return query->id == QUERY_account && query->args.text.size <= KIB &&
+           query_key(&query->args, "actor", &key) &&
            !authority_find_actor(replica_authority_now(node->replica), &key, &actor);
 }
 
@@ -127,7 +127,7 @@ static bool asks_for_unknown_key(const struct node *node, const struct wire_quer
  * f + 1 validators, of which one has the QC of any committed grant. So a node that has executed all
  * certified blocks answers them at once. The query also works without a quorum. */
 static void on_open_query(struct node *node, const struct client_ref *client,
-                          const struct key *origin, const struct wire_query *query)
+                          const struct key *origin, struct read_request *query)
 {
     const struct core_view *view = &node->driver.view;
     const bool is_executing = view->executed_height < view->committed.height;
@@ -135,11 +135,11 @@ static void on_open_query(struct node *node, const struct client_ref *client,
     if (may_lag(node, client) && asks_for_unknown_key(node, query) &&
         (client->kind != CLIENT_DOOR || is_executing ||
          rank_cmp(view->high_qc, view->committed.rank) > 0)) {
-        enum apm_err err = clients_recheck(&node->clients, client, origin, WIRE_query, query);
+        enum apm_err err = hold(node, client, origin, query);
         if (err == APM_OK)
             return;
         if (is_executing) {
-            refuse_unchecked(node, *client, query->request, APM_ERR_NOT_CURRENT);
+            refuse_unchecked(node, client, APM_ERR_NOT_CURRENT);
             return;
         }
     }
@@ -147,33 +147,45 @@ static void on_open_query(struct node *node, const struct client_ref *client,
 }
 
 static void recheck_read(struct node *node, const struct client_ref *client,
-                         const struct key *origin, const struct wire_read *read)
+                         const struct key *origin, struct read_request *read)
 {
-    enum apm_err err = clients_recheck(&node->clients, client, origin, WIRE_read, read);
+    enum apm_err err = hold(node, client, origin, read);
 
     if (err != APM_OK)
-        refuse_unchecked(node, *client, read->request, err);
+        refuse_unchecked(node, client, err);
 }
 
 static void on_read(struct node *node, const struct client_ref *client, const struct key *origin,
-                    const struct wire_read *read)
+                    struct read_request *read)
 {
-    const enum query_id id = query_named(read->verb);
+    const enum query_id id = read->id;
 
     if (!reads_admit_connection(&node->reads, client, origin, read))
-        refuse_full(node, *client, read->request);
-    else if (id == QUERY_observations && announce_defers(&node->epochs, read->args))
-        refuse_unannounced(node, *client, read->request);
+        refuse_full(node, client);
+    else if (id == QUERY_observations && announce_defers(&node->epochs, &read->args))
+        refuse_unannounced(node, client);
     else if (id == QUERY_observations)
         relay_query(&node->relay, client, origin, read);
     else if (!query_needs_actor(id))
-        on_open_query(node, client, origin,
-                      &(struct wire_query){read->request, read->verb, read->args});
+        on_open_query(node, client, origin, read);
     else if (client->kind == CLIENT_DOOR && may_lag(node, client) &&
              reads_may_lack_right(&node->reads, read))
         recheck_read(node, client, origin, read);
-    else if (!streams_ask_as_actor(&node->streams, client, origin, read))
-        (void)reads_ask_as_actor(&node->reads, client, origin, read);
+    else if (id == QUERY_stream)
+        streams_ask_as_actor(&node->streams, client, origin, read);
+    else
+        reads_ask_as_actor(&node->reads, client, origin, read);
+}
+
+static void on_request(struct node *node, struct client_ref client, const struct key *origin,
+                       struct read_request *request)
+{
+    client.request = request->number;
+    if (request->message->id == WIRE_query)
+        on_open_query(node, &client, origin, request);
+    else
+        on_read(node, &client, origin, request);
+    query_args_release(&request->args);
 }
 
 static void refuse_frame(struct node *node, const struct client_ref *client)
@@ -202,6 +214,7 @@ static void on_frame(struct node *node, const struct client_ref *client, const s
                      struct span frame)
 {
     struct wire_message message;
+    struct read_request request;
 
     if (wire_decode(frame, &message) != WIRE_OK)
         refuse_frame(node, client);
@@ -213,10 +226,8 @@ static void on_frame(struct node *node, const struct client_ref *client, const s
         clients_await(&node->clients, client, &message.await_outcome);
     else if (message.id == WIRE_batch)
         on_batch(node, client, origin, &message.batch);
-    else if (message.id == WIRE_query)
-        on_open_query(node, client, origin, &message.query);
-    else if (message.id == WIRE_read)
-        on_read(node, client, origin, &message.read);
+    else if (read_request_of(&message, &request))
+        on_request(node, *client, origin, &request);
     else if (message.id == WIRE_observe_report)
         relay_report(&node->relay, client, origin, &message.observe_report);
     else if (client->kind != CLIENT_ADMIN || !anchoring_take(&node->relay, client, &message))

@@ -1,7 +1,6 @@
 /* Passes each query of schemas/queries.def to the part that answers it. */
 #include "services/consensus/node.h"
 #include "common/pure/base/must.h"
-#include "common/platform/os/log.h"
 
 /* Each kind of handler becomes a form, a part and a function. */
 #define FORM_NOW(part) AT_ONCE, part, _
@@ -14,20 +13,32 @@
 #define EXPAND(...) WITH_FORM(__VA_ARGS__)
 
 #define DEFINE_AT_ONCE(verb, summary, part, function)                                              \
-    static enum apm_err answer_##verb(void *state, struct span args, struct buf *ret_body)         \
+    static enum apm_err call_##verb(struct node *node, struct query_args *args,                    \
+                                    struct buf *ret_body)                                          \
     {                                                                                              \
-        return query_##verb(&((struct node *)state)->part, args, ret_body);                        \
+        return query_##verb(&node->part, args, ret_body);                                          \
+    }                                                                                              \
+    static enum apm_err answer_##verb(void *state, struct span text, struct buf *ret_body)         \
+    {                                                                                              \
+        struct query_args args = {.text = text};                                                   \
+        const enum apm_err err = call_##verb(state, &args, ret_body);                              \
+        query_args_release(&args);                                                                 \
+        return err;                                                                                \
     }
 #define DEFINE_BY_TICKET(verb, summary, part, function)                                            \
-    static void begin_##verb(void *state, uint64_t ticket, struct span args)                       \
+    static void begin_##verb(void *state, uint64_t ticket, struct span text)                       \
     {                                                                                              \
-        function(&((struct node *)state)->part, ticket, args);                                     \
+        struct query_args args = {.text = text};                                                   \
+        function(&((struct node *)state)->part, ticket, &args);                                    \
+        query_args_release(&args);                                                                 \
     }
 #define DEFINE_AS_READ(verb, summary, part, function)                                              \
-    static void begin_##verb(void *state, uint64_t ticket, struct span args)                       \
+    static void begin_##verb(void *state, uint64_t ticket, struct span text)                       \
     {                                                                                              \
+        struct query_args args = {.text = text};                                                   \
         reads_ask(&((struct node *)state)->part, &(struct asker){.ticket = ticket}, QUERY_##verb,  \
-                  args);                                                                           \
+                  &args);                                                                          \
+        query_args_release(&args);                                                                 \
     }
 #define DEFINE_ABSENT(...)
 #define DEFINE(verb, audience, handler, rule, summary)                                             \
@@ -41,13 +52,18 @@ QUERIES(DEFINE)
 #define ROW(verb, audience, handler, rule, summary) EXPAND(ROW_, verb, summary, FORM_##handler)
 const struct admin_query node_queries[] = {QUERIES(ROW){NULL, NULL, NULL, NULL}};
 
-enum apm_err node_answer(struct node *node, struct span verb, struct span args,
+#define CALL_AT_ONCE(verb, ...) [QUERY_##verb] = call_##verb,
+#define CALL_BY_TICKET(...)
+#define CALL_AS_READ(...)
+#define CALL_ABSENT(...)
+#define CALL(verb, audience, handler, rule, summary) EXPAND(CALL_, verb, summary, FORM_##handler)
+
+enum apm_err node_answer(struct node *node, enum query_id id, struct query_args *args,
                          struct buf *ret_body)
 {
-    const struct admin_query *row = node_queries;
+    static enum apm_err (*const calls[QUERY_UNKNOWN])(struct node *, struct query_args *,
+                                                      struct buf *) = {QUERIES(CALL)};
 
-    while (row->verb != NULL && !span_eq(verb, log_text(row->verb)))
-        row++;
-    MUST(row->answer != NULL);
-    return row->answer(node, args, ret_body);
+    MUST(id < QUERY_UNKNOWN && calls[id] != NULL);
+    return calls[id](node, args, ret_body);
 }

@@ -113,7 +113,7 @@ static enum apm_err revoke_invitation(struct inviter *inviter, const char *id, s
     return admin_body(json_pack("{s:b}", "revoked", 1), ret_body);
 }
 
-enum apm_err query_invite(struct inviter *inviter, struct span args, struct buf *ret_body)
+enum apm_err query_invite(struct inviter *inviter, struct query_args *args, struct buf *ret_body)
 {
     char id[ID_BYTES_MAX + 1];
 
@@ -129,7 +129,8 @@ enum apm_err query_invite(struct inviter *inviter, struct span args, struct buf 
 
 /* ---- the holder's side ---- */
 
-static struct invitation *find(struct inviter *inviter, struct span args, struct buf *ret_body)
+static struct invitation *find(struct inviter *inviter, struct query_args *args,
+                               struct buf *ret_body)
 {
     struct invitations *invitations = &inviter->invitations;
     struct invitation *invitation = NULL;
@@ -144,7 +145,7 @@ static struct invitation *find(struct inviter *inviter, struct span args, struct
     return invitation;
 }
 
-enum apm_err query_invited(struct inviter *inviter, struct span args, struct buf *ret_body)
+enum apm_err query_invited(struct inviter *inviter, struct query_args *args, struct buf *ret_body)
 {
     struct error_detail detail = {""};
     json_t *genesis = NULL;
@@ -222,18 +223,18 @@ static enum apm_err take_card(struct inviter *inviter, struct invitation *invita
     return APM_OK;
 }
 
-static enum apm_err read_card(struct span args, struct card *ret_card, struct error_detail *detail)
+static enum apm_err read_card(struct query_args *args, struct card *ret_card,
+                              struct error_detail *detail)
 {
-    json_t *owned = admin_args(args);
-    enum apm_err err = card_from_json(json_object_get(owned, "card"), ret_card, detail);
+    const json_t *json = query_json(args);
+    enum apm_err err = card_from_json(json_object_get(json, "card"), ret_card, detail);
 
-    json_decref(owned);
     if (err == APM_OK && !card_verify(ret_card))
         err = explain(detail, APM_ERR_BAD_INPUT, "the card is not signed by its own key");
     return err;
 }
 
-enum apm_err query_join(struct inviter *inviter, struct span args, struct buf *ret_body)
+enum apm_err query_join(struct inviter *inviter, struct query_args *args, struct buf *ret_body)
 {
     struct error_detail detail = {""};
     uint8_t record[CARD_BYTES_MAX];
@@ -261,7 +262,8 @@ enum apm_err query_join(struct inviter *inviter, struct span args, struct buf *r
                       ret_body);
 }
 
-enum apm_err query_judge_card(const struct inviter *inviter, struct span args, struct buf *ret_body)
+enum apm_err query_judge_card(const struct inviter *inviter, struct query_args *args,
+                              struct buf *ret_body)
 {
     struct error_detail detail = {""};
     uint8_t record[CARD_BYTES_MAX];

@@ -10,6 +10,7 @@
 #include "common/platform/service/service.h"
 #include "services/consensus/driver/driver.h"
 #include "services/consensus/invitations/invitations.h"
+#include "services/consensus/query/query.h"
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/status/status.h"
@@ -36,11 +37,11 @@ void inviting_stop(struct inviter *inviter);
 void inviting_turn(struct inviter *inviter, uint64_t now_ms);
 uint64_t inviting_deadline(const struct inviter *inviter);
 
-enum apm_err query_invite(struct inviter *inviter, struct span args, struct buf *ret_body);
-enum apm_err query_judge_card(const struct inviter *inviter, struct span args,
+enum apm_err query_invite(struct inviter *inviter, struct query_args *args, struct buf *ret_body);
+enum apm_err query_judge_card(const struct inviter *inviter, struct query_args *args,
                               struct buf *ret_body);
 /* Answered to anybody who knows an invitation's secret. */
-enum apm_err query_invited(struct inviter *inviter, struct span args, struct buf *ret_body);
-enum apm_err query_join(struct inviter *inviter, struct span args, struct buf *ret_body);
+enum apm_err query_invited(struct inviter *inviter, struct query_args *args, struct buf *ret_body);
+enum apm_err query_join(struct inviter *inviter, struct query_args *args, struct buf *ret_body);
 
 #endif

@@ -79,7 +79,7 @@ static void take_out(struct ignored *ignored, const struct hash *instance)
 }
 
 /* {"instance", "until_ms"}; without a time, the validator is heard again. */
-enum apm_err query_ignore(struct ignored *ignored, struct span args, struct buf *ret_body)
+enum apm_err query_ignore(struct ignored *ignored, struct query_args *args, struct buf *ret_body)
 {
     uint64_t until_ms = query_u64(args, "until_ms", 0);
     struct hash instance;

@@ -14,6 +14,7 @@
 #include "common/pure/wire/wire.h"
 #include "services/consensus/driver/driver.h"
 #include "services/consensus/peers/peers.h"
+#include "services/consensus/query/query.h"
 #include "services/consensus/roster/roster.h"
 
 struct ignored {
@@ -35,7 +36,7 @@ struct ignored {
 /* At a start. A file that cannot be read is an empty list. */
 void ignored_load(struct ignored *ignored);
 void ignored_turn(struct ignored *ignored, uint64_t now_ms);
-enum apm_err query_ignore(struct ignored *ignored, struct span args, struct buf *ret_body);
+enum apm_err query_ignore(struct ignored *ignored, struct query_args *args, struct buf *ret_body);
 bool ignored_drops(const struct ignored *ignored, uint32_t from, enum wire_id id);
 
 #endif

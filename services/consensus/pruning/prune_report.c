@@ -184,7 +184,7 @@ static enum apm_err refuse_down(const struct pruner *pruner, struct buf *body)
     return refuse(body, APM_ERR_DB_UNREACHABLE, text, is_full ? ROOM_COMMAND : "apm2 doctor");
 }
 
-static enum apm_err start(struct pruner *pruner, struct span args, struct buf *ret_body)
+static enum apm_err start(struct pruner *pruner, struct query_args *args, struct buf *ret_body)
 {
     if (pruner->keeps_all)
         return refuse(ret_body, APM_ERR_REJECTED,
@@ -240,7 +240,7 @@ static json_t *result_json(const struct pruner *pruner)
     return json;
 }
 
-enum apm_err query_prune(struct pruner *pruner, struct span args, struct buf *ret_body)
+enum apm_err query_prune(struct pruner *pruner, struct query_args *args, struct buf *ret_body)
 {
     const struct pass *asked = &pruner->asked;
     const uint64_t number = query_u64(args, "pass", 0);
@@ -266,7 +266,7 @@ enum apm_err query_prune(struct pruner *pruner, struct span args, struct buf *re
     return refuse(ret_body, asked->error.err, text, remedy_of(&asked->error));
 }
 
-enum apm_err query_refill(struct pruner *pruner, struct span args, struct buf *ret_body)
+enum apm_err query_refill(struct pruner *pruner, struct query_args *args, struct buf *ret_body)
 {
     struct refill *refill = &pruner->refill;
 
@@ -287,7 +287,7 @@ enum apm_err query_refill(struct pruner *pruner, struct span args, struct buf *r
     return admin_body(body, ret_body);
 }
 
-enum apm_err query_rebase(struct pruner *pruner, struct span args, struct buf *ret_body)
+enum apm_err query_rebase(struct pruner *pruner, struct query_args *args, struct buf *ret_body)
 {
     struct states *states = pruner->states;
 

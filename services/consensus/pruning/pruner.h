@@ -14,6 +14,7 @@
 #include <jansson.h>
 
 #include "services/consensus/pruning/prune_job.h"
+#include "services/consensus/query/query.h"
 #include "services/consensus/states/states.h"
 
 enum pass_stage {
@@ -147,12 +148,12 @@ void reserve_pause(struct pruner *pruner, uint64_t now_ms);
 
 /* Asks for a pass, and answers with its number. Given that as "pass", it answers with the progress,
  * or at last with the result. */
-enum apm_err query_prune(struct pruner *pruner, struct span args, struct buf *ret_body);
+enum apm_err query_prune(struct pruner *pruner, struct query_args *args, struct buf *ret_body);
 /* "start" asks for an attempt, and "reread" says that a command has lowered the floor. Answers
  * with the progress. */
-enum apm_err query_refill(struct pruner *pruner, struct span args, struct buf *ret_body);
+enum apm_err query_refill(struct pruner *pruner, struct query_args *args, struct buf *ret_body);
 /* Copies the newest certified state into the database again, for a repair. */
-enum apm_err query_rebase(struct pruner *pruner, struct span args, struct buf *ret_body);
+enum apm_err query_rebase(struct pruner *pruner, struct query_args *args, struct buf *ret_body);
 /* Why pruning makes no progress; its `err` is APM_OK if it does. */
 struct ledger_error pruner_stoppage(const struct pruner *pruner);
 /* For the status. */

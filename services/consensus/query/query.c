@@ -1,70 +1,90 @@
 #include "services/consensus/query/query.h"
 
-bool query_flag(struct span args, const char *name)
-{
-    json_t *owned = admin_args(args);
-    bool flag = json_is_true(json_object_get(owned, name));
+#include "common/platform/json/json_read.h"
 
-    json_decref(owned);
-    return flag;
+/* Thousands of queries may wait, and a parsed text can take a hundred times its size. Arguments
+ * that cost more than this, as no ordinary ones do, wait as text and are parsed again. */
+#define KEPT_COST_MAX (8u * KIB)
+
+const json_t *query_json(struct query_args *args)
+{
+    if (!args->is_parsed)
+        args->json = admin_args(args->text);
+    args->is_parsed = true;
+    return args->json;
 }
 
-bool query_has(struct span args, const char *name)
+struct query_args query_args_copy(const struct query_args *args, uint8_t *room)
 {
-    json_t *owned = admin_args(args);
-    bool is_there = json_object_get(owned, name) != NULL;
+    struct query_args copy = {.text = span_of(room, args->text.size)};
 
-    json_decref(owned);
-    return is_there;
+    if (args->text.size > 0)
+        memcpy(room, args->text.data, args->text.size);
+    if (args->is_parsed && json_cost(args->text) <= KEPT_COST_MAX) {
+        copy.is_parsed = true;
+        copy.json = json_incref(args->json);
+    }
+    return copy;
 }
 
-uint64_t query_u64(struct span args, const char *name, uint64_t fallback)
+void query_args_release(struct query_args *args)
 {
-    json_t *owned = admin_args(args);
-    const json_t *value = json_object_get(owned, name);
-    uint64_t result = json_is_integer(value) && json_integer_value(value) >= 0
-                          ? (uint64_t)json_integer_value(value)
-                          : fallback;
-
-    json_decref(owned);
-    return result;
+    json_decref(args->json);
+    *args = (struct query_args){.text = args->text};
 }
 
-static bool copy_text(struct span args, const char *name, char *ret_text, size_t max)
+bool query_flag(struct query_args *args, const char *name)
 {
-    json_t *owned = admin_args(args);
-    const json_t *value = json_object_get(owned, name);
+    return json_is_true(json_object_get(query_json(args), name));
+}
+
+bool query_has(struct query_args *args, const char *name)
+{
+    return json_object_get(query_json(args), name) != NULL;
+}
+
+uint64_t query_u64(struct query_args *args, const char *name, uint64_t fallback)
+{
+    const json_t *value = json_object_get(query_json(args), name);
+
+    return json_is_integer(value) && json_integer_value(value) >= 0
+               ? (uint64_t)json_integer_value(value)
+               : fallback;
+}
+
+static bool copy_text(struct query_args *args, const char *name, char *ret_text, size_t max)
+{
+    const json_t *value = json_object_get(query_json(args), name);
     bool fits = json_is_string(value) && json_string_length(value) <= max;
 
     if (fits)
         memcpy(ret_text, json_string_value(value), json_string_length(value) + 1);
-    json_decref(owned);
     return fits;
 }
 
-bool query_text(struct span args, const char *name, char ret_text[ID_BYTES_MAX + 1])
+bool query_text(struct query_args *args, const char *name, char ret_text[ID_BYTES_MAX + 1])
 {
     return copy_text(args, name, ret_text, ID_BYTES_MAX);
 }
 
-bool query_resource(struct span args, char ret_resource[EVENT_RESOURCE_MAX + 1])
+bool query_resource(struct query_args *args, char ret_resource[EVENT_RESOURCE_MAX + 1])
 {
     return copy_text(args, "resource", ret_resource, EVENT_RESOURCE_MAX);
 }
 
-bool query_prefix(struct span args, char ret_prefix[EVENT_RESOURCE_MAX + 1])
+bool query_prefix(struct query_args *args, char ret_prefix[EVENT_RESOURCE_MAX + 1])
 {
     return copy_text(args, "prefix", ret_prefix, EVENT_RESOURCE_MAX);
 }
 
-bool query_key(struct span args, const char *name, struct key *ret_key)
+bool query_key(struct query_args *args, const char *name, struct key *ret_key)
 {
     char text[65];
 
     return copy_text(args, name, text, 64) && hex_decode(text, sizeof(ret_key->b), ret_key->b);
 }
 
-bool query_hash(struct span args, const char *name, struct hash *ret_hash)
+bool query_hash(struct query_args *args, const char *name, struct hash *ret_hash)
 {
     char text[65];
 
@@ -78,22 +98,21 @@ static bool is_missing_or_fits(const json_t *args, const char *name, size_t byte
     return value == NULL || (json_is_string(value) && json_string_length(value) <= bytes_max);
 }
 
-const char *query_filter_flaw(struct span args)
+const char *query_filter_flaw(struct query_args *args)
 {
-    json_t *owned = admin_args(args);
+    const json_t *json = query_json(args);
     const char *flaw = NULL;
     struct key key;
 
-    if (args.size > 0 && !json_is_object(owned))
+    if (args->text.size > 0 && !json_is_object(json))
         flaw = "the arguments must be a JSON object, without NUL in any text";
-    else if (!is_missing_or_fits(owned, "resource", EVENT_RESOURCE_MAX))
+    else if (!is_missing_or_fits(json, "resource", EVENT_RESOURCE_MAX))
         flaw = "resource: must be a text of at most 256 bytes";
-    else if (!is_missing_or_fits(owned, "namespace", ID_BYTES_MAX) ||
-             !is_missing_or_fits(owned, "id", ID_BYTES_MAX))
+    else if (!is_missing_or_fits(json, "namespace", ID_BYTES_MAX) ||
+             !is_missing_or_fits(json, "id", ID_BYTES_MAX))
         flaw = "namespace and id: must be texts of at most 64 bytes";
-    else if (json_object_get(owned, "key") != NULL && !query_key(args, "key", &key))
+    else if (json_object_get(json, "key") != NULL && !query_key(args, "key", &key))
         flaw = "key: must be 64 hex digits of an ed25519 key";
-    json_decref(owned);
     return flaw;
 }
 
@@ -106,7 +125,8 @@ bool query_finds_it_loading(const struct driver *driver, struct buf *ret_body)
     return true;
 }
 
-bool query_comes_too_early(const struct driver *driver, struct span args, struct buf *ret_body)
+bool query_comes_too_early(const struct driver *driver, struct query_args *args,
+                           struct buf *ret_body)
 {
     return query_flag(args, "loaded") && query_finds_it_loading(driver, ret_body);
 }

@@ -1,5 +1,6 @@
 /* Reads of clients elsewhere: for actors, who prove their key once per connection. */
 #include "services/consensus/reads/reads.h"
+#include "common/platform/os/log.h"
 #include "services/consensus/query/query.h"
 
 /* A node that is loading may not have replayed the actor's capability yet. After an outage, f + 1
@@ -31,35 +32,33 @@ static bool may_read_all(const struct reads *reads, const struct asker *asker)
 }
 
 /* lookup.c and pages.c ask again, once they know the namespace. */
-static bool may_ask(const struct reads *reads, const struct asker *asker, enum query_id id,
-                    struct span args)
+static bool may_ask(const struct reads *reads, const struct asker *asker,
+                    struct read_request *request)
 {
-    char space[ID_BYTES_MAX + 1];
+    struct span space = log_text(NAMESPACE_KERNEL);
 
-    if (query_audience(id) == AUDIENCE_READER_OF_ALL)
+    if (query_audience(request->id) == AUDIENCE_READER_OF_ALL)
         return may_read_all(reads, asker);
-    if (query_audience(id) != AUDIENCE_READER)
+    if (query_audience(request->id) != AUDIENCE_READER)
         return true;
-    if (!query_text(args, "namespace", space))
-        memcpy(space, NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL));
-    return reads_may(reads, asker, span_of(space, strlen(space)));
+    (void)read_request_space(request, &space);
+    return reads_may(reads, asker, space);
 }
 
-bool reads_may_lack_right(const struct reads *reads, const struct wire_read *message)
+bool reads_may_lack_right(const struct reads *reads, struct read_request *request)
 {
     const struct authority *authority = replica_authority_now(reads->replica);
-    const enum query_id id = query_named(message->verb);
-    const struct asker asker = {.actor = message->actor};
-    char space[ID_BYTES_MAX + 1];
+    const struct asker asker = {.actor = request->actor};
+    struct span space;
 
-    if (!authority_holds_any(authority, &message->actor, reads_now_ms(reads)))
+    if (!authority_holds_any(authority, &request->actor, reads_now_ms(reads)))
         return true;
     if (authority_parameters(authority)->reads_open != 0)
         return false;
     /* Other reads that name no namespace ask for the right only once they are current. */
-    if (query_text(message->args, "namespace", space))
-        return !reads_may(reads, &asker, span_of(space, strlen(space)));
-    return !may_ask(reads, &asker, id, message->args);
+    if (read_request_space(request, &space))
+        return !reads_may(reads, &asker, space);
+    return !may_ask(reads, &asker, request);
 }
 
 bool reads_admit_actor(struct reads *reads, const struct asker *asker, const struct key *connection,
@@ -86,46 +85,43 @@ bool reads_admit_actor(struct reads *reads, const struct asker *asker, const str
     return false;
 }
 
-bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
-                        const struct key *connection, const struct wire_read *message)
+void reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
+                        const struct key *connection, struct read_request *request)
 {
-    struct asker asker = {.client = *client, .actor = message->actor};
-    const enum query_id id = query_named(message->verb);
+    const struct asker asker = {.client = *client, .actor = request->actor};
 
-    if (!query_needs_actor(id) || id == QUERY_stream)
-        return false;
-    asker.client.request = message->request;
-    if (!reads_admit_actor(reads, &asker, connection, &message->proof))
-        return true;
-    if (!may_ask(reads, &asker, id, message->args))
+    if (!reads_admit_actor(reads, &asker, connection, &request->proof))
+        return;
+    if (!may_ask(reads, &asker, request))
         reads_refuse_namespace(reads, &asker);
+    else if (request->id == QUERY_page)
+        reads_ask_page(reads, &asker, request);
     else
-        reads_ask(reads, &asker, id, message->args);
-    return true;
+        reads_ask(reads, &asker, request->id, &request->args);
 }
 
 /* Before a holder can renew or release, it has to learn who the validators are, which lease is on
  * its resource, and the height. */
-static enum when_full when_full(const struct wire_read *message)
+static enum when_full when_full(struct read_request *request)
 {
-    const enum query_id id = query_named(message->verb);
+    const enum query_id id = request->id;
     char resource[EVENT_RESOURCE_MAX + 1];
 
     if (id == QUERY_epochs)
         return WHEN_FULL_SERVE;
-    if (message->args.size > 2 * KIB)
+    if (request->args.text.size > 2 * KIB)
         return WHEN_FULL_REFUSE;
-    const bool is_for_holder = (id == QUERY_account && query_flag(message->args, "renewal")) ||
-                               (id == QUERY_leases && query_resource(message->args, resource));
+    const bool is_for_holder = (id == QUERY_account && query_flag(&request->args, "renewal")) ||
+                               (id == QUERY_leases && query_resource(&request->args, resource));
     return is_for_holder ? WHEN_FULL_SERVE : WHEN_FULL_REFUSE;
 }
 
 bool reads_admit_connection(struct reads *reads, const struct client_ref *client,
-                            const struct key *connection, const struct wire_read *message)
+                            const struct key *connection, struct read_request *request)
 {
     return clients_is_admitted(reads->clients, client) ||
-           !authority_holds_any(replica_authority_now(reads->replica), &message->actor,
+           !authority_holds_any(replica_authority_now(reads->replica), &request->actor,
                                 reads_now_ms(reads)) ||
-           !reader_proofs_check(&reads->proofs, connection, &message->actor, &message->proof) ||
-           clients_admit_connection(reads->clients, client, &message->actor, when_full(message));
+           !reader_proofs_check(&reads->proofs, connection, &request->actor, &request->proof) ||
+           clients_admit_connection(reads->clients, client, &request->actor, when_full(request));
 }

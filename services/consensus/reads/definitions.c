@@ -93,7 +93,7 @@ static json_t *list_one(const struct authority *authority, const struct version_
     return json_pack("[o]", json);
 }
 
-static enum apm_err answer(const struct reads *reads, struct span args, json_t *body,
+static enum apm_err answer(const struct reads *reads, struct query_args *args, json_t *body,
                            struct buf *ret_body)
 {
     json_object_set_new(body, "height", json_integer((json_int_t)replica_height(reads->replica)));
@@ -102,7 +102,8 @@ static enum apm_err answer(const struct reads *reads, struct span args, json_t *
     return admin_body(body, ret_body);
 }
 
-enum apm_err query_definitions(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_definitions(const struct reads *reads, struct query_args *args,
+                               struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(reads->replica);
     char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL, name[EVENT_RESOURCE_MAX + 1] = "";
@@ -127,7 +128,7 @@ enum apm_err query_definitions(const struct reads *reads, struct span args, stru
     return answer(reads, args, json_pack("{s:o}", "definitions", list), ret_body);
 }
 
-enum apm_err query_definition_summary(const struct reads *reads, struct span args,
+enum apm_err query_definition_summary(const struct reads *reads, struct query_args *args,
                                       struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(reads->replica);
@@ -150,7 +151,8 @@ enum apm_err query_definition_summary(const struct reads *reads, struct span arg
                   ret_body);
 }
 
-enum apm_err query_key_names(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_key_names(const struct reads *reads, struct query_args *args,
+                             struct buf *ret_body)
 {
     char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL;
     struct key_name_view named;

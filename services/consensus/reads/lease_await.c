@@ -101,7 +101,7 @@ static void park(struct reads *reads, const struct question *question, uint64_t 
     }
 }
 
-void lease_await_ask(struct reads *reads, const struct asker *asker, struct span args)
+void lease_await_ask(struct reads *reads, const struct asker *asker, struct query_args *args)
 {
     struct question question = {.asker = *asker,
                                 .space = NAMESPACE_KERNEL,

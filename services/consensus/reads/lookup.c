@@ -236,7 +236,7 @@ static enum apm_err resolve_token(struct lookup *lookup, bool is_token)
     return APM_ERR_NOT_FOUND;
 }
 
-static enum apm_err find_record(struct lookup *lookup, struct span args,
+static enum apm_err find_record(struct lookup *lookup, struct query_args *args,
                                 const struct store_finder *finder)
 {
     bool is_token = query_has(args, "token");
@@ -256,7 +256,7 @@ static enum apm_err find_record(struct lookup *lookup, struct span args,
 }
 
 void lookup_begin(struct reads *reads, const struct asker *asker, enum query_id subject,
-                  struct span args)
+                  struct query_args *args)
 {
     struct lookup *lookup = mem_new(1, sizeof(*lookup));
     struct store_finder finder = {.context = lookup, .found = on_found};

@@ -4,7 +4,8 @@
 #include "common/platform/os/log.h"
 #include "services/consensus/query/query.h"
 
-enum apm_err query_namespaces(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_namespaces(const struct reads *reads, struct query_args *args,
+                              struct buf *ret_body)
 {
     const struct ledger *ledger = replica_ledger(reads->replica);
     const struct authority *authority = replica_authority(reads->replica);

@@ -1,39 +1,28 @@
 #include "services/consensus/reads/object_page.h"
 
-#include "common/platform/json/json_field.h"
 #include "common/platform/os/log.h"
-#include "common/platform/service/admin_json.h"
 #include "common/pure/base/must.h"
 
-/* The selection, as it was asked for. A text that is not given is empty. */
-struct texts {
-    struct span name, prefix, from, to, after, lease;
-};
-
-static bool read_text(const json_t *args, const char *member, size_t max, struct span *ret_text)
+static bool is_empty_or_valid(struct span text, size_t max)
 {
-    const json_t *value = json_object_get(args, member);
-
-    *ret_text = span_of(json_string_value(value), json_string_length(value));
-    return value == NULL ||
-           (json_is_string(value) && (ret_text->size == 0 || object_name_is_valid(*ret_text, max)));
+    return text.size == 0 || object_name_is_valid(text, max);
 }
 
-static const char *read_texts(const json_t *args, struct texts *texts)
+static const char *find_flaw(const struct wire_page_request *request)
 {
-    if (!read_text(args, "name", OBJECT_NAME_MAX, &texts->name) ||
-        (json_object_get(args, "name") != NULL && texts->name.size == 0) ||
-        !read_text(args, "prefix", OBJECT_NAME_MAX, &texts->prefix) ||
-        !read_text(args, "after", OBJECT_NAME_MAX, &texts->after))
+    if (!is_empty_or_valid(request->name, OBJECT_NAME_MAX) ||
+        ((request->flags & READ_BY_NAME) != 0) != (request->name.size > 0) ||
+        !is_empty_or_valid(request->prefix, OBJECT_NAME_MAX) ||
+        !is_empty_or_valid(request->after, OBJECT_NAME_MAX))
         return "name, prefix and after: must be at most 1792 printable ASCII characters without "
                "blanks, and a name at least one";
-    if (!read_text(args, "from", OBJECT_BOUND_MAX, &texts->from) ||
-        !read_text(args, "to", OBJECT_BOUND_MAX, &texts->to))
+    if (!is_empty_or_valid(request->from, OBJECT_BOUND_MAX) ||
+        !is_empty_or_valid(request->to, OBJECT_BOUND_MAX))
         return "from and to: must be at most 1793 printable ASCII characters without blanks";
-    if (!read_text(args, "lease", EVENT_RESOURCE_MAX, &texts->lease))
+    if (!is_empty_or_valid(request->lease, EVENT_RESOURCE_MAX))
         return "lease: must be at most 256 printable ASCII characters without blanks";
-    if ((texts->name.size > 0) + (texts->prefix.size > 0) +
-            (texts->from.size + texts->to.size > 0) >
+    if ((request->name.size > 0) + (request->prefix.size > 0) +
+            (request->from.size + request->to.size > 0) >
         1)
         return "give only one of name, prefix, and from with to";
     return NULL;
@@ -53,44 +42,37 @@ static void copy_next(struct span name, char ret_text[OBJECT_BOUND_MAX + 1])
     copy(log_text("!"), ret_text + name.size);
 }
 
-static void set_range(const struct texts *texts, struct object_question *question)
+static void set_range(const struct wire_page_request *request, struct object_question *question)
 {
     uint8_t end[OBJECT_NAME_MAX];
 
-    if (texts->name.size > 0) {
-        copy(texts->name, question->from);
-        copy_next(texts->name, question->to);
-    } else if (texts->prefix.size > 0) {
-        copy(texts->prefix, question->from);
-        copy(object_prefix_end(texts->prefix, end), question->to);
+    if (request->name.size > 0) {
+        copy(request->name, question->from);
+        copy_next(request->name, question->to);
+    } else if (request->prefix.size > 0) {
+        copy(request->prefix, question->from);
+        copy(object_prefix_end(request->prefix, end), question->to);
     } else {
-        copy(texts->from, question->from);
-        copy(texts->to, question->to);
+        copy(request->from, question->from);
+        copy(request->to, question->to);
     }
-    if (texts->after.size > 0 && object_name_cmp(texts->after, log_text(question->from)) >= 0)
-        copy_next(texts->after, question->from);
+    if (request->after.size > 0 && object_name_cmp(request->after, log_text(question->from)) >= 0)
+        copy_next(request->after, question->from);
 }
 
-const char *object_question_read(struct span args, struct object_question *ret_question)
+const char *object_question_read(const struct wire_page_request *request,
+                                 struct object_question *ret_question)
 {
-    json_t *json = admin_args(args);
-    struct object_question question = {.limit = OBJECT_WALK_MAX,
-                                       .omits_values =
-                                           json_is_true(json_object_get(json, "keys_only")),
-                                       .takes_large = json_is_true(json_object_get(json, "large"))};
-    struct texts texts;
-    const char *flaw = read_texts(json, &texts);
+    const char *flaw = find_flaw(request);
 
-    if (flaw == NULL && json_object_get(json, "limit") != NULL &&
-        !json_field_u64(json, "limit", INT64_MAX, &question.limit))
-        flaw = "limit: must be a number of rows";
-    if (flaw == NULL) {
-        set_range(&texts, &question);
-        copy(texts.lease, question.lease);
-        *ret_question = question;
-    }
-    json_decref(json);
-    return flaw;
+    if (flaw != NULL)
+        return flaw;
+    set_range(request, ret_question);
+    copy(request->lease, ret_question->lease);
+    ret_question->limit = request->limit;
+    ret_question->omits_values = (request->flags & READ_KEYS_ONLY) != 0;
+    ret_question->takes_large = (request->flags & READ_LARGE) != 0;
+    return NULL;
 }
 
 struct wire_page object_page_fill(const struct authority *authority,

@@ -1,18 +1,10 @@
 /*
- * object_page - the question `page` about the table "objects".
- *
- *   name                  one object; or
- *   prefix                all whose names begin with it; or
- *   from, to              all from `from` to below `to`; either may be left out
- *   after                 only names behind this one: the last of the page before
- *   lease                 only objects on a lease of this resource
- *   limit                 at most so many rows
- *   keys_only             without their values
- *   large                 the reader knows the sizes of rules 4
+ * object_page - the objects that a `page_request` of schemas/messages.def selects.
  */
 #ifndef APM2_OBJECT_PAGE_H
 #define APM2_OBJECT_PAGE_H
 
+#include "common/pure/read/typed_read.h"
 #include "services/consensus/authority/object_query.h"
 
 /* With one more row, a page still fits its message. All versions end a page at the same row. */
@@ -25,8 +17,9 @@ struct object_question {
     bool omits_values, takes_large;
 };
 
-/* Returns what is wrong with the arguments. NULL: nothing, and `ret_question` is set. */
-const char *object_question_read(struct span args, struct object_question *ret_question);
+/* Returns what is wrong with the selection. NULL: nothing, and `ret_question` is set. */
+const char *object_question_read(const struct wire_page_request *request,
+                                 struct object_question *ret_question);
 
 struct object_page_room {
     bool has_large; /* see object_fact_is_large */

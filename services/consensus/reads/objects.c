@@ -24,7 +24,7 @@ static uint64_t rules_in_force(const struct reads *reads)
     return authority_parameters(replica_authority(reads->replica))->rules_version;
 }
 
-enum apm_err query_account(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_account(const struct reads *reads, struct query_args *args, struct buf *ret_body)
 {
     struct actor_view found;
     struct key actor;
@@ -52,7 +52,7 @@ enum apm_err query_account(const struct reads *reads, struct span args, struct b
 }
 
 /* The namespace asked about, `kernel` by default. */
-static struct span space_of(struct span args, char text[ID_BYTES_MAX + 1])
+static struct span space_of(struct query_args *args, char text[ID_BYTES_MAX + 1])
 {
     if (!query_text(args, "namespace", text))
         memcpy(text, NAMESPACE_KERNEL, sizeof(NAMESPACE_KERNEL));
@@ -79,14 +79,14 @@ enum apm_err objects_check_space(const struct reads *reads, const char *name, st
 /* An answer that is being written. */
 struct page {
     const struct reads *reads;
-    struct span args;
+    struct query_args *args;
     struct buf *body;
     uint32_t n_objects;
     uint32_t next; /* 0: there is no further page */
     uint64_t now_ms;
 };
 
-static struct page page_begin(const struct reads *reads, struct span args, const char *name,
+static struct page page_begin(const struct reads *reads, struct query_args *args, const char *name,
                               struct buf *body)
 {
     buf_printf(body, "{\"%s\":[", name);
@@ -155,7 +155,7 @@ static json_t *queue_json(const struct authority *authority, const struct queue_
     return json_pack("{s:I, s:o}", "waiters", (json_int_t)n, "queue", list);
 }
 
-enum apm_err query_leases(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_leases(const struct reads *reads, struct query_args *args, struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(reads->replica);
     char name[ID_BYTES_MAX + 1], resource[EVENT_RESOURCE_MAX + 1];
@@ -176,7 +176,8 @@ enum apm_err query_leases(const struct reads *reads, struct span args, struct bu
     return page_end(&page, query_flag(args, "queue") ? queue_json(authority, &queue) : NULL);
 }
 
-enum apm_err query_capabilities(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_capabilities(const struct reads *reads, struct query_args *args,
+                                struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(reads->replica);
     char name[ID_BYTES_MAX + 1], id[ID_BYTES_MAX + 1];
@@ -193,7 +194,8 @@ enum apm_err query_capabilities(const struct reads *reads, struct span args, str
     return page_end(&page, NULL);
 }
 
-enum apm_err query_full_share(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_full_share(const struct reads *reads, struct query_args *args,
+                              struct buf *ret_body)
 {
     char name[ID_BYTES_MAX + 1], resource[EVENT_RESOURCE_MAX + 1] = "";
     bool is_lease = query_resource(args, resource);
@@ -216,7 +218,8 @@ enum apm_err query_full_share(const struct reads *reads, struct span args, struc
     return page_end(&page, NULL);
 }
 
-enum apm_err query_lease_scope(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_lease_scope(const struct reads *reads, struct query_args *args,
+                               struct buf *ret_body)
 {
     char name[ID_BYTES_MAX + 1], resource[EVENT_RESOURCE_MAX + 1];
     struct authority_question question = {
@@ -242,7 +245,7 @@ enum apm_err query_lease_scope(const struct reads *reads, struct span args, stru
     return admin_body(body, ret_body);
 }
 
-enum apm_err query_actors(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_actors(const struct reads *reads, struct query_args *args, struct buf *ret_body)
 {
     struct page page = page_begin(reads, args, "actors", ret_body);
     struct actor_view actor;

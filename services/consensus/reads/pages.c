@@ -1,5 +1,5 @@
 /* The question `page`: a part of a list as it was at one height, which several validators can
- * therefore confirm. Without a height it tells the present one. With "now" it answers for the
+ * therefore confirm. Without a height it tells the present one. With READ_NOW it answers for the
  * present height, which saves a round trip for a short list of objects. */
 #include "services/consensus/reads/reads.h"
 
@@ -9,53 +9,18 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/row_walk.h"
-#include "services/consensus/query/query.h"
-#include "services/consensus/reads/object_page.h"
+#include "services/consensus/reads/page_question.h"
+#include "services/consensus/reads/read_reply.h"
 
 /* About a millisecond of work. All versions have to end a page at the same row. */
 #define PAGE_ROWS 1024u
 #define PAGE_FACTS_BYTES (256u * KIB)
-
-struct page_question {
-    enum row_table table;
-    char space[ID_BYTES_MAX + 1];
-    char name[EVENT_RESOURCE_MAX + 1]; /* of one lease, or a prefix */
-    bool is_for_one;
-    uint64_t height, time_ms;
-    uint32_t cursor;
-    bool is_of_objects; /* then `table`, `name` and `cursor` mean nothing */
-    struct object_question objects;
-};
 
 struct page_room {
     struct row_walk walk;
     uint8_t facts[PAGE_FACTS_BYTES + ROW_FACTS_BYTES_MAX];
     uint8_t details[PAGE_ROWS * ROW_DETAILS_BYTES_MAX];
 };
-
-/* Returns what is wrong with the arguments. NULL: nothing. */
-static const char *read_question(struct span args, struct page_question *question)
-{
-    char table[ID_BYTES_MAX + 1] = "";
-
-    *question = (struct page_question){.space = NAMESPACE_KERNEL,
-                                       .height = query_u64(args, "at_height", 0)};
-    (void)query_text(args, "namespace", question->space);
-    (void)query_text(args, "table", table);
-    question->is_of_objects = strcmp(table, "objects") == 0;
-    if (question->is_of_objects)
-        return object_question_read(args, &question->objects);
-
-    question->time_ms = query_u64(args, "time_ms", 0);
-    question->cursor = (uint32_t)query_u64(args, "cursor", 0);
-    question->is_for_one = query_resource(args, question->name);
-    if (!row_table_named(table, &question->table) ||
-        (question->is_for_one && question->table != ROWS_LEASES) ||
-        (!question->is_for_one && query_has(args, "prefix") && !query_prefix(args, question->name)))
-        return "table: must be leases, capabilities, actors or objects; prefix: must be a text of "
-               "at most 256 bytes; resource: only for leases";
-    return NULL;
-}
 
 static uint64_t records_at(const struct replica *replica, const struct page_question *question)
 {
@@ -126,7 +91,7 @@ static void refuse_forgotten(struct reads *reads, const struct asker *asker)
 }
 
 static void send_page(struct reads *reads, const struct asker *asker,
-                      const struct page_question *question, bool is_witness)
+                      const struct page_question *question)
 {
     union {
         struct page_room rows;
@@ -139,7 +104,7 @@ static void send_page(struct reads *reads, const struct asker *asker,
                                 ? fill_objects(reads->replica, question, &room->objects)
                                 : fill(reads->replica, question, &room->rows);
 
-    if (is_witness) {
+    if (question->is_witness) {
         page.digest = row_facts_digest(page.facts);
         page.facts = span_of(NULL, 0);
     }
@@ -148,17 +113,19 @@ static void send_page(struct reads *reads, const struct asker *asker,
     else if (!question->is_of_objects && room->rows.walk.has_failed)
         refuse_forgotten(reads, asker);
     else
-        clients_answer_page(reads->clients, &asker->client, &page);
+        read_reply_send(reads->clients, &asker->client,
+                        &(struct typed_reply){REPLY_PAGE, .page = page},
+                        question->wants_typed_reply);
 }
 
-static void tell_position(struct reads *reads, const struct asker *asker)
+static void tell_position(struct reads *reads, const struct asker *asker,
+                          const struct page_question *question)
 {
-    char text[80];
+    const struct typed_reply reply = {REPLY_POSITION,
+                                      .position = {.at_height = replica_height(reads->replica),
+                                                   .time_ms = reads_state_ms(reads)}};
 
-    (void)snprintf(text, sizeof(text), "{\"at_height\":%llu,\"time_ms\":%llu}",
-                   (unsigned long long)replica_height(reads->replica),
-                   (unsigned long long)reads_state_ms(reads));
-    reads_answer(reads, asker, APM_OK, log_text(text));
+    read_reply_send(reads->clients, &asker->client, &reply, question->wants_typed_reply);
 }
 
 /* True: it has been refused. */
@@ -194,25 +161,17 @@ static bool is_remembered(const struct replica *replica, const struct page_quest
                                           replica_height(replica));
 }
 
-void pages_answer(struct reads *reads, const struct asker *asker, struct span args)
+void pages_answer(struct reads *reads, const struct asker *asker, struct page_question *question)
 {
-    struct page_question question;
-    const char *flaw = read_question(args, &question);
-
-    if (flaw != NULL) {
-        reads_refuse(reads, asker, APM_ERR_BAD_INPUT, flaw, NULL);
+    if ((question->is_of_objects || row_layout(question->table)->is_in_namespace) &&
+        refuse_namespace(reads, asker, question->space))
         return;
-    }
-    if ((question.is_of_objects || row_layout(question.table)->is_in_namespace) &&
-        refuse_namespace(reads, asker, question.space))
-        return;
-    bool is_now = question.is_of_objects && query_flag(args, "now");
-    if (is_now)
-        question.height = replica_height(reads->replica);
-    if (!is_now && !query_has(args, "at_height"))
-        tell_position(reads, asker);
-    else if (is_remembered(reads->replica, &question))
-        send_page(reads, asker, &question, query_flag(args, "witness"));
+    if (question->is_now)
+        question->height = replica_height(reads->replica);
+    if (question->wants_position)
+        tell_position(reads, asker, question);
+    else if (is_remembered(reads->replica, question))
+        send_page(reads, asker, question);
     else
         refuse_forgotten(reads, asker);
 }

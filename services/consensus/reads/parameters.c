@@ -42,7 +42,8 @@ static void add_limits(const struct authority *authority, json_t *values, json_t
     }
 }
 
-enum apm_err query_parameters(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_parameters(const struct reads *reads, struct query_args *args,
+                              struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(reads->replica);
     const struct changeable_parameters *now = authority_parameters(authority);

@@ -15,6 +15,7 @@
 #include "common/platform/ledger/ledger_view.h"
 #include "common/platform/proof/record_proof.h"
 #include "common/pure/ledger/records.h"
+#include "services/consensus/query/query.h"
 #include "services/consensus/reads/reads.h"
 
 /* Proofs of the state wait while the signer has this many claims, because votes queue behind them.
@@ -32,7 +33,7 @@ void prove_sign(struct reads *reads, const struct asker *asker, const struct cla
 
 /* Of a lease or an object. The read is current. */
 void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind kind,
-                 struct span args);
+                 struct query_args *args);
 
 /* ---- prove_record.c ---- */
 
@@ -41,7 +42,7 @@ struct prove_wish {
     uint64_t content_from;
     size_t certificate_bytes; /* the most that its leaves may take; 0: no certificate */
 };
-struct prove_wish prove_wish_of(struct span args);
+struct prove_wish prove_wish_of(struct query_args *args);
 
 /* Answers in any case, perhaps later. It counts as a lookup until then. */
 void prove_record(struct reads *reads, const struct asker *asker, const struct prove_wish *wish,

@@ -11,7 +11,7 @@
 /* No proof of 4 KB has room for more. */
 #define SMALL_CERTIFICATE_BYTES (2u * KIB)
 
-struct prove_wish prove_wish_of(struct span args)
+struct prove_wish prove_wish_of(struct query_args *args)
 {
     struct prove_wish wish = {.is_content = query_has(args, "content_from"),
                               .content_from = query_u64(args, "content_from", 0)};

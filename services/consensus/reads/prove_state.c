@@ -18,9 +18,9 @@ static bool read_word(const json_t *args, const char *name, char *ret_text, size
            claim_is_word(log_text(ret_text), capacity - 1);
 }
 
-static bool read_question(struct span args, struct claim *claim)
+static bool read_question(struct query_args *args, struct claim *claim)
 {
-    json_t *json = admin_args(args);
+    const json_t *json = query_json(args);
     /* A signature on an old state would make the proof false. */
     bool is_good =
         json_object_get(json, "stale") == NULL &&
@@ -30,7 +30,6 @@ static bool read_question(struct span args, struct claim *claim)
              : read_word(json, "name", claim->object.name, sizeof(claim->object.name))) &&
         read_word(json, "nonce", claim->nonce, sizeof(claim->nonce));
 
-    json_decref(json);
     return is_good;
 }
 
@@ -75,7 +74,7 @@ static json_t *take_object(const struct authority *authority, struct claim *clai
 }
 
 void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind kind,
-                 struct span args)
+                 struct query_args *args)
 {
     const struct authority *authority = replica_authority(reads->replica);
     struct claim claim = {.kind = kind};

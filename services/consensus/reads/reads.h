@@ -21,8 +21,10 @@
 #include "services/consensus/driver/driver.h"
 #include "services/consensus/mempool/mempool.h"
 #include "services/consensus/peers/peers.h"
+#include "services/consensus/query/query.h"
 #include "services/consensus/reads/parked.h"
 #include "services/consensus/reads/read_line.h"
+#include "services/consensus/reads/read_request.h"
 #include "services/consensus/reads/read_rounds.h"
 #include "services/consensus/reads/reader_proofs.h"
 #include "services/consensus/replica/replica.h"
@@ -30,6 +32,8 @@
 #include "services/consensus/signer/statements.h"
 #include "services/consensus/store/store.h"
 #include "common/pure/read/query_table.h"
+
+struct page_question;
 
 /* Who asked: over the local socket by a ticket, over the client port by a route. */
 struct asker {
@@ -80,7 +84,11 @@ void reads_enter_epoch(struct reads *reads);
 void reads_stop(struct reads *reads);
 
 void reads_ask(struct reads *reads, const struct asker *asker, enum query_id subject,
-               struct span args);
+               struct query_args *args);
+/* The same for the query `page`, in either form. */
+void reads_ask_page(struct reads *reads, const struct asker *asker, struct read_request *request);
+/* Counts an actor's request for a page of a list or stream in the metrics. */
+void reads_count_page(const struct reads *reads, const struct read_request *request);
 /* The answer to one of them, or a refusal in words. */
 void reads_answer(struct reads *reads, const struct asker *asker, enum apm_err err,
                   struct span body);
@@ -115,53 +123,61 @@ bool reads_may_vouch(const struct reads *reads);
 uint64_t reads_age_ms(const struct reads *reads);
 
 /* actor_reads.c: a question of an actor on another host. `connection` is the connection's CURVE
- * key. False: the verb is not a read, and nothing was answered. */
-bool reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
-                        const struct key *connection, const struct wire_read *message);
+ * key. */
+void reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
+                        const struct key *connection, struct read_request *request);
 void reads_refuse_namespace(struct reads *reads, const struct asker *asker);
 /* Its first step. False: the asker is no actor, or has not proven it, and has been refused. */
 bool reads_admit_actor(struct reads *reads, const struct asker *asker, const struct key *connection,
                        const struct sig *proof);
 /* Would this node refuse the read or the stream for lack of a right, by what it has executed? */
-bool reads_may_lack_right(const struct reads *reads, const struct wire_read *message);
+bool reads_may_lack_right(const struct reads *reads, struct read_request *request);
 /* Gives the connection of a proven actor one of the node's places, unless it has one. False: all
  * are taken. Other askers need no place, because they are refused or get cheap answers. */
 bool reads_admit_connection(struct reads *reads, const struct client_ref *client,
-                            const struct key *connection, const struct wire_read *message);
+                            const struct key *connection, struct read_request *request);
 
 /* objects.c: the state as it is executed here, whether that is current or not. */
-enum apm_err query_account(const struct reads *reads, struct span args, struct buf *ret_body);
-enum apm_err query_leases(const struct reads *reads, struct span args, struct buf *ret_body);
-enum apm_err query_capabilities(const struct reads *reads, struct span args, struct buf *ret_body);
-enum apm_err query_room(const struct reads *reads, struct span args, struct buf *ret_body);
-enum apm_err query_full_share(const struct reads *reads, struct span args, struct buf *ret_body);
-enum apm_err query_actors(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_account(const struct reads *reads, struct query_args *args,
+                           struct buf *ret_body);
+enum apm_err query_leases(const struct reads *reads, struct query_args *args, struct buf *ret_body);
+enum apm_err query_capabilities(const struct reads *reads, struct query_args *args,
+                                struct buf *ret_body);
+enum apm_err query_room(const struct reads *reads, struct query_args *args, struct buf *ret_body);
+enum apm_err query_full_share(const struct reads *reads, struct query_args *args,
+                              struct buf *ret_body);
+enum apm_err query_actors(const struct reads *reads, struct query_args *args, struct buf *ret_body);
 /* Tells the prefix that a session names its own lease after: see authority_find_scope. */
-enum apm_err query_lease_scope(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_lease_scope(const struct reads *reads, struct query_args *args,
+                               struct buf *ret_body);
 
 /* NOT_FOUND: there is no such namespace, and the body says so. */
 enum apm_err objects_check_space(const struct reads *reads, const char *name, struct buf *ret_body);
 
 /* definitions.c, namespaces.c, parameters.c: likewise. */
-enum apm_err query_definitions(const struct reads *reads, struct span args, struct buf *ret_body);
-enum apm_err query_key_names(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_definitions(const struct reads *reads, struct query_args *args,
+                               struct buf *ret_body);
+enum apm_err query_key_names(const struct reads *reads, struct query_args *args,
+                             struct buf *ret_body);
 /* Of all namespaces, so only for the node's operators. */
-enum apm_err query_definition_summary(const struct reads *reads, struct span args,
+enum apm_err query_definition_summary(const struct reads *reads, struct query_args *args,
                                       struct buf *ret_body);
-enum apm_err query_namespaces(const struct reads *reads, struct span args, struct buf *ret_body);
-enum apm_err query_parameters(const struct reads *reads, struct span args, struct buf *ret_body);
+enum apm_err query_namespaces(const struct reads *reads, struct query_args *args,
+                              struct buf *ret_body);
+enum apm_err query_parameters(const struct reads *reads, struct query_args *args,
+                              struct buf *ret_body);
 
 /* pages.c: a page of a list that clients confirm. Only for actors. */
-void pages_answer(struct reads *reads, const struct asker *asker, struct span args);
+void pages_answer(struct reads *reads, const struct asker *asker, struct page_question *question);
 
 /* lease_await.c: what has become of a waiter's place. on_block follows each executed block. */
-void lease_await_ask(struct reads *reads, const struct asker *asker, struct span args);
+void lease_await_ask(struct reads *reads, const struct asker *asker, struct query_args *args);
 void lease_await_on_block(struct reads *reads);
 void lease_await_turn(struct reads *reads, uint64_t now_ms);
 void lease_await_stop(struct reads *reads);
 
 /* lookup.c: the outcome of a bundle, or a record; or their proof. */
 void lookup_begin(struct reads *reads, const struct asker *asker, enum query_id subject,
-                  struct span args);
+                  struct query_args *args);
 
 #endif

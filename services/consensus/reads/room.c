@@ -26,9 +26,9 @@ static json_t *share_json(const struct capability_view *share, bool is_lease)
 }
 
 static void add_object_share(const struct authority *authority, struct authority_question question,
-                             struct span args, json_t *body)
+                             struct query_args *args, json_t *body)
 {
-    json_t *json = admin_args(args);
+    const json_t *json = query_json(args);
     const json_t *name = json_object_get(json, "name");
     struct object_share_view share;
 
@@ -41,12 +41,11 @@ static void add_object_share(const struct authority *authority, struct authority
                                       (json_int_t)share.depth, "used", (json_int_t)share.used,
                                       "quota", (json_int_t)share.quota, "limit",
                                       limit_info(share.limit)->name));
-    json_decref(json);
 }
 
 /* With `leases` the question is about a lease, on `resource` or any. With `objects` it is about an
  * object, of `name` or any. Otherwise it is about a grant. */
-enum apm_err query_room(const struct reads *reads, struct span args, struct buf *ret_body)
+enum apm_err query_room(const struct reads *reads, struct query_args *args, struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(reads->replica);
     const bool is_lease = query_flag(args, "leases");

@@ -80,36 +80,35 @@ static void pass_on(struct relay *relay, const struct asker *asker,
 
 /* A node that is loading may not have replayed a revocation yet. */
 static bool admit(struct reads *reads, const struct asker *asker, const struct key *connection,
-                  const struct wire_read *message)
+                  struct read_request *request)
 {
     if (reads->driver->phase == NODE_LOADING)
         reads_refuse(reads, asker, APM_ERR_NOT_CURRENT, "this node is still loading its blocks",
                      NULL);
-    else if (!reads_admit_connection(reads, &asker->client, connection, message))
+    else if (!reads_admit_connection(reads, &asker->client, connection, request))
         reads_refuse(reads, asker, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT, NULL);
     else
-        return reads_admit_actor(reads, asker, connection, &message->proof);
+        return reads_admit_actor(reads, asker, connection, &request->proof);
     return false;
 }
 
 void relay_query(struct relay *relay, const struct client_ref *client, const struct key *connection,
-                 const struct wire_read *message)
+                 struct read_request *request)
 {
-    struct asker asker = {.client = *client, .actor = message->actor};
+    struct asker asker = {.client = *client, .actor = request->actor};
     struct reads *reads = relay->reads;
     char space[ID_BYTES_MAX + 1] = "";
 
-    asker.client.request = message->request;
-    if (!admit(reads, &asker, connection, message))
+    if (!admit(reads, &asker, connection, request))
         return;
-    if (!query_text(message->args, "namespace", space) ||
+    if (!query_text(&request->args, "namespace", space) ||
         !reads_may(reads, &asker, log_text(space)))
         reads_refuse_namespace(reads, &asker);
     else if (!authority_has_space(replica_authority_now(reads->replica), log_text(space)))
         reads_refuse(reads, &asker, APM_ERR_NOT_FOUND,
                      "there is no such namespace: see apm2 namespace list", NULL);
     else
-        pass_on(relay, &asker, (struct wire_observe_relay){.args = message->args});
+        pass_on(relay, &asker, (struct wire_observe_relay){.args = request->args.text});
 }
 
 void relay_report(struct relay *relay, const struct client_ref *client,
@@ -122,7 +121,8 @@ void relay_report(struct relay *relay, const struct client_ref *client,
 
     asker.client.request = message->request;
     if (!admit(reads, &asker, connection,
-               &(struct wire_read){.actor = message->actor, .proof = message->proof}))
+               &(struct read_request){
+                   .id = QUERY_observations, .actor = message->actor, .proof = message->proof}))
         return;
     const char *flaw = report_decode(message->report, &report);
     if (flaw != NULL) {

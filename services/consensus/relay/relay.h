@@ -27,7 +27,7 @@ void relay_stop(struct relay *relay);
 void relay_report(struct relay *relay, const struct client_ref *client,
                   const struct key *connection, const struct wire_observe_report *message);
 void relay_query(struct relay *relay, const struct client_ref *client, const struct key *connection,
-                 const struct wire_read *message);
+                 struct read_request *request);
 
 /* For messages of the local socket. Returns false if the message is not about anchors. */
 bool anchoring_take(struct relay *relay, const struct client_ref *client,

@@ -57,7 +57,7 @@ static json_t *stages_json(const struct traced_block *block)
 }
 
 /* "height": 0 if the block is not remembered. */
-enum apm_err query_trace(const struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_trace(const struct status *status, struct query_args *args, struct buf *ret_body)
 {
     const struct traced_block *block = trace_find(&status->trace, query_u64(args, "height", 0));
 

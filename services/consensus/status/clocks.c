@@ -22,7 +22,8 @@ uint64_t status_ahead_ms(const struct status *status)
     return block_ms > now_ms ? block_ms - now_ms : 0;
 }
 
-enum apm_err query_block_time(const struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_block_time(const struct status *status, struct query_args *args,
+                              struct buf *ret_body)
 {
     const struct steady_clock *clock = &status->driver->clock;
 
@@ -52,7 +53,8 @@ static json_t *capability_json(const struct capability_view *capability)
 
 /* {"namespace", "cursor"}: one page of the capabilities that will expire, and were made at a block
  * time that the clocks have not reached yet. */
-enum apm_err query_made_ahead(const struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_made_ahead(const struct status *status, struct query_args *args,
+                              struct buf *ret_body)
 {
     char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL;
     uint32_t cursor = (uint32_t)query_u64(args, "cursor", 0);
@@ -78,7 +80,8 @@ enum apm_err query_made_ahead(const struct status *status, struct span args, str
         ret_body);
 }
 
-enum apm_err query_accept_clock(struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_accept_clock(struct status *status, struct query_args *args,
+                                struct buf *ret_body)
 {
     (void)args;
     LOG_INFO("clock_accepted", F_STR("by", "operator"));

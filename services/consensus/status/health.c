@@ -39,10 +39,11 @@ static uint64_t number(const json_t *object, const char *name)
 }
 
 /* {"services": [{"name", "up", "ready", "detail"}], "evidence", "conflicts"} */
-enum apm_err query_siblings(struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_siblings(struct status *status, struct query_args *args, struct buf *ret_body)
 {
     struct sibling_report *report = &status->siblings;
-    json_t *body = admin_args(args), *row = NULL;
+    const json_t *body = query_json(args);
+    json_t *row = NULL;
     size_t i = 0;
 
     *report = (struct sibling_report){.heard_ms = clock_mono_ms(),
@@ -59,7 +60,6 @@ enum apm_err query_siblings(struct status *status, struct span args, struct buf 
         service->is_up = json_is_true(json_object_get(row, "up"));
         service->is_ready = json_is_true(json_object_get(row, "ready"));
     }
-    json_decref(body);
     return admin_body(json_object(), ret_body);
 }
 

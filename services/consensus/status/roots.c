@@ -5,7 +5,7 @@
 #include "common/platform/os/log.h"
 #include "services/consensus/query/query.h"
 
-enum apm_err query_roots(const struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_roots(const struct status *status, struct query_args *args, struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(status->replica);
     char space[ID_BYTES_MAX + 1];

@@ -100,7 +100,8 @@ void saved_add_json(const struct status *status, json_t *body)
                   names_json(status, find_other_intervals(status))));
 }
 
-enum apm_err query_states(const struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_states(const struct status *status, struct query_args *args,
+                          struct buf *ret_body)
 {
     const struct state_book *book = &status->states->book;
 

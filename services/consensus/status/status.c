@@ -233,7 +233,8 @@ static void blank_unknown(json_t *body)
     json_array_clear(json_object_get(history, "whole_history_at"));
 }
 
-enum apm_err query_status(const struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_status(const struct status *status, struct query_args *args,
+                          struct buf *ret_body)
 {
     uint32_t n = status->roster->members->n;
     struct verdict verdict;
@@ -352,7 +353,8 @@ static json_t *candidates_json(const struct status *status)
     return list;
 }
 
-enum apm_err query_validators(const struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_validators(const struct status *status, struct query_args *args,
+                              struct buf *ret_body)
 {
     uint64_t now_ms = clock_mono_ms();
     struct verdict verdict;
@@ -418,7 +420,7 @@ static enum apm_err refuse_successor(const struct status *status, uint32_t to, s
     return APM_ERR_BUSY;
 }
 
-enum apm_err query_transfer(struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_transfer(struct status *status, struct query_args *args, struct buf *ret_body)
 {
     char id[ID_BYTES_MAX + 1];
     struct input input = {.kind = INPUT_OPERATOR_TRANSFER, .from = VALIDATOR_NONE};

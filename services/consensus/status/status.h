@@ -24,6 +24,7 @@
 #include "services/consensus/peers/ignored.h"
 #include "services/consensus/peers/peers.h"
 #include "services/consensus/pruning/pruner.h"
+#include "services/consensus/query/query.h"
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/signer/signer.h"
@@ -153,12 +154,13 @@ void gauges_name_validators(struct status *status);
 void saved_add_json(const struct status *status, json_t *body);
 void saved_add_notice(const struct status *status, json_t *notices);
 void saved_set_gauges(const struct status *status);
-enum apm_err query_states(const struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_states(const struct status *status, struct query_args *args,
+                          struct buf *ret_body);
 
 void verified_start(struct status *status);
 void verified_add_json(const struct status *status, json_t *body);
 void verified_set_gauges(const struct status *status);
-enum apm_err query_verified(struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_verified(struct status *status, struct query_args *args, struct buf *ret_body);
 
 /* ---- notes.c: actions of the core that only inform ---- */
 
@@ -184,21 +186,29 @@ void blocks_saw_certificate(struct status *status);
 
 /* ---- queries ---- */
 
-enum apm_err query_status(const struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_validators(const struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_roots(const struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_votes(const struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_trace(const struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_why(const struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_siblings(struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_transfer(struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_status(const struct status *status, struct query_args *args,
+                          struct buf *ret_body);
+enum apm_err query_validators(const struct status *status, struct query_args *args,
+                              struct buf *ret_body);
+enum apm_err query_roots(const struct status *status, struct query_args *args,
+                         struct buf *ret_body);
+enum apm_err query_votes(const struct status *status, struct query_args *args,
+                         struct buf *ret_body);
+enum apm_err query_trace(const struct status *status, struct query_args *args,
+                         struct buf *ret_body);
+enum apm_err query_why(const struct status *status, struct query_args *args, struct buf *ret_body);
+enum apm_err query_siblings(struct status *status, struct query_args *args, struct buf *ret_body);
+enum apm_err query_transfer(struct status *status, struct query_args *args, struct buf *ret_body);
 
 /* ---- clocks.c ---- */
 
 /* How far the newest block's time is ahead of the validators' wall clocks. */
 uint64_t status_ahead_ms(const struct status *status);
-enum apm_err query_block_time(const struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_made_ahead(const struct status *status, struct span args, struct buf *ret_body);
-enum apm_err query_accept_clock(struct status *status, struct span args, struct buf *ret_body);
+enum apm_err query_block_time(const struct status *status, struct query_args *args,
+                              struct buf *ret_body);
+enum apm_err query_made_ahead(const struct status *status, struct query_args *args,
+                              struct buf *ret_body);
+enum apm_err query_accept_clock(struct status *status, struct query_args *args,
+                                struct buf *ret_body);
 
 #endif

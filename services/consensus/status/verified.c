@@ -38,7 +38,7 @@ void verified_start(struct status *status)
 }
 
 /* {"damaged": bool, "height": N}: the first bad height, or the last one that was checked. */
-enum apm_err query_verified(struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_verified(struct status *status, struct query_args *args, struct buf *ret_body)
 {
     struct verified *verified = &status->verified;
     bool is_damaged = query_flag(args, "damaged");

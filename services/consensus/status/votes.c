@@ -68,7 +68,7 @@ static json_t *row_json(const struct status *status, uint32_t validator)
     return json_pack("{s:s,s:s}", "id", roster_name_of(status->roster, validator), "votes", votes);
 }
 
-enum apm_err query_votes(const struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_votes(const struct status *status, struct query_args *args, struct buf *ret_body)
 {
     uint32_t n = vote_strip_n(&status->strip);
     json_t *terms = json_array(), *authors = json_array(), *rows = json_array();

@@ -285,7 +285,7 @@ static json_t *busiest_json(const struct status *status)
 
 /* waiting_for: start, quorum, admission, record, database, signer, block, term, bundles, votes,
  * commit_votes, leader, execution or nothing. */
-enum apm_err query_why(const struct status *status, struct span args, struct buf *ret_body)
+enum apm_err query_why(const struct status *status, struct query_args *args, struct buf *ret_body)
 {
     uint64_t now_ms = clock_mono_ms(), silent_ms = 0;
     struct core_waiting waiting = {.has_block = false};

@@ -1,9 +1,7 @@
 #include "services/consensus/streams/stream_answer.h"
 
-#include <stdlib.h>
-
-#include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/stream/stream_digest.h"
 #include "common/pure/stream/stream_objects.h"
 #include "common/pure/wire/wire_quick.h"
 
@@ -25,7 +23,7 @@ void stream_answer_release(struct stream_answer *answer)
 
 bool stream_answer_is_full(const struct stream_answer *answer)
 {
-    return answer->items.size >= STREAM_PAGE_BYTES || answer->is_blocked;
+    return answer->items.size + answer->omitted_bytes >= STREAM_PAGE_BYTES || answer->is_blocked;
 }
 
 /* The item is written in place, as the content of a bin. False: the reader could not take it. */
@@ -47,6 +45,12 @@ static bool add_item(struct stream_answer *answer, const struct stream_question 
                       : stream_item_encode(segment, question->kind, answer->page.end, out);
     if (size == 0 || size == STREAM_TOO_LARGE)
         return size == 0;
+    if (question->is_witness && size >= STREAM_DIGEST_FROM_BYTES) {
+        const struct wire_stream_digest digest =
+            stream_digest_of(answer->page.end, span_of(out, size));
+        size = wire_encode(WIRE_stream_digest, &digest, out, size);
+        answer->omitted_bytes += digest.size - size;
+    }
     writer_fill_bin(&writer, size);
     buf_grow(&answer->items, writer.size);
     answer->n_items++;
@@ -68,18 +72,10 @@ void stream_answer_add(struct stream_answer *answer, const struct stream_questio
     }
 }
 
-void stream_answer_print(const struct stream_answer *answer, struct buf *ret_body)
+struct wire_stream_page stream_answer_page(const struct stream_answer *answer)
 {
     struct wire_stream_page page = answer->page;
 
     page.items = (struct blobs){.n = answer->n_items, .raw = buf_span(&answer->items)};
-    size_t capacity = wire_encoded_max(WIRE_stream_page, &page);
-    uint8_t *bytes = mem_new(1, capacity);
-    size_t size = wire_encode(WIRE_stream_page, &page, bytes, capacity);
-
-    (void)buf_text(ret_body, "{\"page\":\"");
-    (void)buf_hex(ret_body, span_of(bytes, size));
-    (void)buf_text(ret_body, "\"}");
-    MUST(size > 0 && !ret_body->overflow);
-    free(bytes);
+    return page;
 }

@@ -1,5 +1,5 @@
 /*
- * stream_answer - one page of a stream while it is being filled, and the JSON that carries it.
+ * stream_answer - one page of a stream while it is being filled.
  */
 #ifndef APM2_STREAM_ANSWER_H
 #define APM2_STREAM_ANSWER_H
@@ -12,9 +12,10 @@
 #define STREAM_PAGE_BYTES (256u * KIB)
 
 struct stream_answer {
-    struct wire_stream_page page; /* stream_answer_print fills in its items */
+    struct wire_stream_page page; /* stream_answer_page fills in its items */
     struct buf items;             /* encoded as blobs */
     uint32_t n_items;
+    size_t omitted_bytes;    /* what digests have saved; it counts towards a full page */
     bool is_blocked;         /* the next item is too large for the reader */
     const struct eras *eras; /* of the namespace; borrowed, and needed for objects */
 };
@@ -29,7 +30,7 @@ bool stream_answer_is_full(const struct stream_answer *answer);
 void stream_answer_add(struct stream_answer *answer, const struct stream_question *question,
                        const struct stream_segment *segment);
 
-/* {"page":"<hex>"}. The body has room for LARGE_JSON_BYTES_MAX. */
-void stream_answer_print(const struct stream_answer *answer, struct buf *ret_body);
+/* With its items, which it borrows. */
+struct wire_stream_page stream_answer_page(const struct stream_answer *answer);
 
 #endif

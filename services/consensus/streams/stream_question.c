@@ -1,68 +1,48 @@
 #include "services/consensus/streams/stream_question.h"
 
-#include "common/platform/json/json_field.h"
 #include "common/platform/json/json_read.h"
-#include "common/platform/service/admin_json.h"
+#include "common/platform/json/read_json.h"
 
-static bool read_kind(const json_t *args, enum stream_kind *ret_kind)
+static const char *check(const struct wire_stream_request *request,
+                         struct stream_question *ret_question)
 {
-    const char *name = json_string_value(json_object_get(args, "kind"));
+    struct stream_question question = {
+        .from = request->from,
+        .wait_ms = request->wait_ms,
+        .id = request->id,
+        .has_only_folders = (request->flags & READ_FOLDERS) != 0,
+        .takes_large = (request->flags & READ_LARGE) != 0,
+        .wakes = (request->flags & READ_WAKES) != 0,
+        .is_witness = (request->flags & READ_WITNESS) != 0,
+        .wants_typed_reply = (request->flags & READ_TYPED_REPLY) != 0,
+    };
 
-    for (enum stream_kind kind = 0; name != NULL && kind < STREAM_KINDS; kind++) {
-        if (strcmp(name, stream_kind_name(kind)) == 0) {
-            *ret_kind = kind;
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool read_filter(const json_t *args, struct stream_filter *ret_filter)
-{
-    const json_t *hex = json_object_get(args, "filter");
-    uint8_t bytes[STREAM_KEYS_MAX * STREAM_KEY_BYTES];
-    size_t size = json_string_length(hex) / 2;
-
-    return hex == NULL || (size <= sizeof(bytes) && json_hex(hex, size, bytes) &&
-                           stream_filter_decode(span_of(bytes, size), ret_filter));
-}
-
-static bool read_optional(const json_t *args, const char *name, uint64_t max, uint64_t *ret_value)
-{
-    return json_object_get(args, name) == NULL || json_field_u64(args, name, max, ret_value);
-}
-
-static const char *read_fields(const json_t *args, struct stream_question *question)
-{
-    if (!json_is_object(args))
-        return "the arguments must be a small JSON object";
-    if (json_object_get(args, "namespace") != NULL &&
-        !json_field_text(args, "namespace", question->space, sizeof(question->space)))
+    if ((request->flags & ~(uint64_t)READ_STREAM_FLAGS) != 0)
+        return "flags: this version does not know all of them";
+    if (!span_to_text(request->space, question.space, sizeof(question.space)))
         return "namespace: must be a text of 1 to 64 bytes";
-    if (!read_kind(args, &question->kind))
+    if (request->kind >= STREAM_KINDS)
         return "kind: must be \"changes\", \"records\" or \"objects\"";
-    if (!json_field_u64(args, "from", INT64_MAX, &question->from))
+    if (request->from > INT64_MAX)
         return "from: must be a record's number";
-    if (!read_optional(args, "wait_ms", STREAM_WAIT_MAX_MS, &question->wait_ms))
+    if (request->wait_ms > STREAM_WAIT_MAX_MS)
         return "wait_ms: must be a number from 0 to 10000";
-    if (!read_optional(args, "id", INT64_MAX, &question->id))
-        return "id: must be a number";
-    question->has_only_folders = json_is_true(json_object_get(args, "folders"));
-    question->takes_large = json_is_true(json_object_get(args, "large"));
-    question->wakes = json_is_true(json_object_get(args, "wakes"));
-    return read_filter(args, &question->filter)
-               ? NULL
-               : "filter: must be at most 400 keys of 8 hex digits each";
+    if (!stream_filter_decode(request->filter, &question.filter))
+        return "filter: must be at most 400 keys of 4 bytes each";
+    question.kind = (enum stream_kind)request->kind;
+    *ret_question = question;
+    return NULL;
 }
 
-const char *stream_question_read(struct span args, struct stream_question *ret_question)
+const char *stream_question_read(struct read_request *request, struct stream_question *ret_question)
 {
-    struct stream_question question = {.space = NAMESPACE_KERNEL};
-    json_t *json = json_has_few_values(args) ? admin_args(args) : NULL;
-    const char *flaw = read_fields(json, &question);
+    UNCLEARED uint8_t filter[STREAM_KEYS_MAX * STREAM_KEY_BYTES];
+    struct wire_stream_request translated;
 
-    json_decref(json);
-    if (flaw == NULL)
-        *ret_question = question;
-    return flaw;
+    if (read_request_is_typed(request))
+        return check(&request->message->stream_request, ret_question);
+    const json_t *args =
+        json_has_few_values(request->args.text) ? query_json(&request->args) : NULL;
+    const char *flaw = read_json_parse_stream(args, filter, &translated);
+    return flaw != NULL ? flaw : check(&translated, ret_question);
 }

@@ -7,6 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/reads/read_pace.h"
+#include "services/consensus/reads/read_reply.h"
 #include "services/consensus/streams/stream_answer.h"
 #include "common/pure/object/object_fact.h"
 
@@ -96,11 +97,12 @@ static uint64_t hold_ms(const struct streams *streams)
                    HOLD_MAX_MS);
 }
 
-static void ask(struct streams *streams, const struct asker *asker, struct span args)
+static void ask(struct streams *streams, const struct asker *asker, struct read_request *request)
 {
     struct follower *follower = mem_new(1, sizeof(*follower));
-    const char *flaw = stream_question_read(args, &follower->question);
+    const char *flaw = stream_question_read(request, &follower->question);
 
+    reads_count_page(streams->reads, request);
     /* Older nodes ignore the hint, and all have to select the same. */
     if (follower->question.has_only_folders &&
         core_set(streams->reads->driver->core)->rules >= RULES_FOLDERS)
@@ -127,20 +129,16 @@ static void ask(struct streams *streams, const struct asker *asker, struct span 
 }
 
 /* A node that is loading does not know all actors yet, and must not deny them. */
-bool streams_ask_as_actor(struct streams *streams, const struct client_ref *client,
-                          const struct key *connection, const struct wire_read *message)
+void streams_ask_as_actor(struct streams *streams, const struct client_ref *client,
+                          const struct key *connection, struct read_request *request)
 {
-    struct asker asker = {.client = *client, .actor = message->actor};
+    struct asker asker = {.client = *client, .actor = request->actor};
 
-    if (query_named(message->verb) != QUERY_stream)
-        return false;
-    asker.client.request = message->request;
     if (streams->reads->driver->phase == NODE_LOADING)
         reads_refuse(streams->reads, &asker, APM_ERR_NOT_CURRENT,
                      "this node is still loading its blocks", "try again shortly");
-    else if (reads_admit_actor(streams->reads, &asker, connection, &message->proof))
-        ask(streams, &asker, message->args);
-    return true;
+    else if (reads_admit_actor(streams->reads, &asker, connection, &request->proof))
+        ask(streams, &asker, request);
 }
 
 /* ---- answers ---- */
@@ -150,15 +148,13 @@ static void send_page(struct streams *streams, const struct follower *follower,
 {
     struct reads *reads = streams->reads;
     uint8_t encoded[ERAS_BYTES_MAX];
-    struct buf body;
 
     answer->page.eras = span_of(encoded, eras_encode(eras, encoded));
     answer->page.age_ms = reads->roster->members->n > 1 ? reads_age_ms(reads) : 0;
     answer->page.rules = authority_parameters(replica_authority(reads->replica))->rules_version;
-    buf_init(&body, LARGE_JSON_BYTES_MAX);
-    stream_answer_print(answer, &body);
-    reads_answer(reads, &follower->asker, APM_OK, buf_span(&body));
-    buf_release(&body);
+    read_reply_send(reads->clients, &follower->asker.client,
+                    &(struct typed_reply){REPLY_STREAM, .stream = stream_answer_page(answer)},
+                    follower->question.wants_typed_reply);
 }
 
 /* Below it the records are pruned, or their tokens and revisions forgotten. */

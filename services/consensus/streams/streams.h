@@ -39,9 +39,9 @@ void streams_start(struct streams *streams);
 /* After the store has ended. All zero is fine too. */
 void streams_stop(struct streams *streams);
 
-/* False: the message has another verb, and nothing was answered. */
-bool streams_ask_as_actor(struct streams *streams, const struct client_ref *client,
-                          const struct key *connection, const struct wire_read *message);
+/* The query `stream`, in either form. */
+void streams_ask_as_actor(struct streams *streams, const struct client_ref *client,
+                          const struct key *connection, struct read_request *request);
 
 /* For each executed block, before commit_end_block. */
 void streams_on_block(struct streams *streams, const struct commit_running *running);

@@ -100,8 +100,8 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
     const struct apm2_question *question = OWNER_OF(fanout, struct query_call, fanout)->question;
 
     (void)seat;
-    return (struct fanout_query){question->verb,
-                                 question->args != NULL ? mem_strdup(question->args) : NULL, 0};
+    return (struct fanout_query){
+        question->verb, question->args != NULL ? mem_strdup(question->args) : NULL, 0, NULL};
 }
 
 static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,

@@ -227,21 +227,57 @@ static struct agreed_answer of_refusals(const struct agreeing *agreeing)
     return agreed;
 }
 
-/* ---- pages ---- */
+/* ---- positions and pages ---- */
+
+/* Only a node that is believed alone can bring this about. */
+static struct agreed_answer of_malformed(void)
+{
+    struct agreed_answer agreed = {.text = NULL};
+
+    (void)apm2_fail(&agreed.refusal, APM_ERR_FAILED, "the validators sent no valid page");
+    return agreed;
+}
+
+static uint64_t choose_number(enum row_role role, uint64_t *numbers,
+                              const struct agreeing *agreeing)
+{
+    for (uint32_t i = 0; i < agreeing->n; i++) {
+        uint32_t n_equal = 0;
+        for (uint32_t j = i; j < agreeing->n; j++)
+            n_equal += numbers[i] == numbers[j];
+        if (n_equal >= agreeing->n_needed)
+            return numbers[i];
+    }
+    return vouched_number(role, numbers, agreeing->n, agreeing->n_needed);
+}
+
+static struct agreed_answer of_positions(const struct agreeing *agreeing)
+{
+    uint64_t heights[VALIDATORS_MAX], times_ms[VALIDATORS_MAX];
+    struct agreed_answer agreed = {.text = NULL};
+
+    for (uint32_t i = 0; i < agreeing->n; i++) {
+        const struct typed_reply *reply = agreeing->statements[i].typed;
+        if (reply == NULL || reply->kind != REPLY_POSITION)
+            return of_malformed();
+        heights[i] = reply->position.at_height;
+        times_ms[i] = reply->position.time_ms;
+    }
+    agreed.position.at_height = choose_number(ROLE_UPPER, heights, agreeing);
+    agreed.position.time_ms = choose_number(ROLE_LOWER, times_ms, agreeing);
+    return agreed;
+}
 
 static struct agreed_answer of_pages(const struct read_context *context,
                                      const struct agreeing *agreeing)
 {
     struct span details[VALIDATORS_MAX];
     struct agreed_answer agreed = {.text = NULL};
-    struct wire_page page;
 
     for (uint32_t i = 0; i < agreeing->n; i++) {
-        if (wire_decode_as(WIRE_page, agreeing->statements[i].page, &page) != WIRE_OK ||
-            agreeing->digests[i]->proves_nothing) {
-            (void)apm2_fail(&agreed.refusal, APM_ERR_FAILED, "the validators sent no valid page");
-            return agreed;
-        }
+        if (agreeing->digests[i]->proves_nothing)
+            return of_malformed();
+        const struct wire_page page = agreeing->statements[i].typed->page;
         details[i] = page.details;
         if (!agreeing->digests[i]->lacks_content)
             agreed.page = page;
@@ -266,7 +302,9 @@ struct agreed_answer agreed_answer_of(const struct read_context *context,
     MUST(agreeing->n >= agreeing->n_needed && agreeing->n > 0);
     if (strcmp(agreeing->statements[0].error, apm_err_name(APM_OK)) != 0)
         return of_refusals(agreeing);
-    if (context->wants_page)
+    if (form_is_position(context->form))
+        return of_positions(agreeing);
+    if (form_is_page(context->form))
         return of_pages(context, agreeing);
     return (struct agreed_answer){.text = merge_answers(context->rule, agreeing)};
 }

@@ -15,6 +15,7 @@ struct agreed_answer {
     char *text;                       /* JSON: the answer, or {"message", "hint"} */
     struct wire_page page;            /* of a question for one; borrows from `page_bytes` */
     uint8_t *page_bytes;
+    struct wire_position_reply position; /* of a question for one */
 };
 
 struct agreeing {

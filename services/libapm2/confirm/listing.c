@@ -6,6 +6,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/base/utf8.h"
 #include "services/libapm2/confirm/quorum_read.h"
 #include "services/libapm2/confirm/object_pages.h"
 #include "services/libapm2/base/failure.h"
@@ -31,8 +32,10 @@ struct listing {
     struct task task;
     struct task *owner;
     struct listing_plan plan; /* without its texts */
-    json_t *args;             /* what all questions have in common; NULL: a text is not valid */
     char space[ID_BYTES_MAX + 1];
+    char name[EVENT_RESOURCE_MAX + 1]; /* of a row, or a prefix of rows */
+    bool is_for_one_row;
+    bool has_valid_texts;
     enum listing_state state;
 
     struct quorum_read *quorum;
@@ -43,7 +46,7 @@ struct listing {
     struct listing_position position;
     struct buf rows; /* encoded, or as JSON */
     struct row_window *window;
-    enum page_form form;
+    enum answer_form form;
     struct object_pages *objects; /* NULL: it is of rows */
     struct apm2_error_detail why;
 
@@ -88,41 +91,43 @@ static void fail(struct listing *listing, enum apm_err err, const char *text)
     end(listing, LISTING_REFUSED);
 }
 
-/* Consumes `more`. */
-static char *args_with(const struct listing *listing, json_t *more)
+static struct wire_page_request request_for_rows(const struct listing *listing)
 {
-    MUST(json_object_update(more, listing->args) == 0);
-    char *text = json_dumps(more, JSON_COMPACT);
-    MUST(text != NULL);
-    json_decref(more);
-    return text;
+    struct wire_page_request request = {.flags = listing->is_for_one_row ? READ_BY_NAME : 0,
+                                        .space = log_text(listing->space),
+                                        .table = log_text(row_layout(listing->plan.table)->name),
+                                        .time_ms = listing->time_ms,
+                                        .cursor = listing->cursor};
+
+    *(listing->is_for_one_row ? &request.name : &request.prefix) = log_text(listing->name);
+    return request;
 }
 
-static char *page_args(const struct listing *listing, bool is_witness)
+static struct wire_page_request next_request(const struct listing *listing)
 {
-    json_t *args = listing->objects != NULL
-                       ? object_pages_next_args(listing->objects)
-                       : json_pack("{s:I, s:I}", "time_ms", (json_int_t)listing->time_ms, "cursor",
-                                   (json_int_t)listing->cursor);
-    json_t *height = listing->form == PAGE_OF_PRESENT_OBJECT
-                         ? json_pack("{s:b}", "now", true)
-                         : json_pack("{s:I}", "at_height", (json_int_t)listing->position.height);
+    struct wire_page_request request = listing->objects != NULL
+                                           ? object_pages_request(listing->objects)
+                                           : request_for_rows(listing);
 
-    MUST(json_object_update_new(args, height) == 0 &&
-         json_object_set_new(args, "witness", json_boolean(is_witness)) == 0);
-    return args_with(listing, args);
+    request.flags |= READ_TYPED_REPLY | READ_LARGE;
+    if (listing->form == PAGE_OF_PRESENT_OBJECT) {
+        request.flags |= READ_NOW;
+    } else if (listing->has_position) {
+        request.flags |= READ_AT_HEIGHT;
+        request.at_height = listing->position.height;
+    }
+    return request;
 }
 
 static void ask(struct listing *listing)
 {
-    char *args =
-        listing->has_position ? page_args(listing, false) : args_with(listing, json_object());
-    char *digest_args = listing->has_position ? page_args(listing, true) : NULL;
+    const struct wire_page_request request = next_request(listing);
+    const enum answer_form position =
+        listing->objects != NULL ? POSITION_OF_OBJECTS : POSITION_OF_ROWS;
     const struct quorum_read_plan plan = {
         .verb = "page",
-        .args = args,
-        .digest_args = digest_args,
-        .form = listing->form,
+        .form = listing->has_position ? listing->form : position,
+        .page = &request,
         .table = listing->plan.table,
         .may_fall_short = true,
         .may_end_unanswered = listing->plan.is_for_command,
@@ -131,8 +136,6 @@ static void ask(struct listing *listing)
 
     quorum_read_free(&listing->quorum);
     listing->quorum = quorum_read_start(&listing->task, &plan);
-    free(args);
-    free(digest_args);
 }
 
 static void begin(struct listing *listing)
@@ -153,14 +156,11 @@ static void begin(struct listing *listing)
     ask(listing);
 }
 
-static void take_position(struct listing *listing, const char *text)
+static void take_position(struct listing *listing, const struct wire_position_reply *position)
 {
-    json_t *body = answer_read(text);
-
-    listing->position.height = (uint64_t)json_integer_value(json_object_get(body, "at_height"));
-    listing->time_ms = (uint64_t)json_integer_value(json_object_get(body, "time_ms"));
+    listing->position.height = position->at_height;
+    listing->time_ms = position->time_ms;
     listing->has_position = true;
-    json_decref(body);
     ask(listing);
 }
 
@@ -250,7 +250,7 @@ static void take_agreed(struct listing *listing, const struct agreed_answer *agr
         end(listing, LISTING_REFUSED);
     } else if (!listing->has_position) {
         listing->epoch = listing->task.engine->cluster->epoch;
-        take_position(listing, agreed->text);
+        take_position(listing, &agreed->position);
     } else if (listing->objects != NULL) {
         take_objects(listing, &agreed->page);
     } else {
@@ -265,7 +265,7 @@ static void step(struct task *task, uint64_t now_ms)
     (void)now_ms;
     if (listing->state != LISTING_OPEN)
         return;
-    if (listing->args == NULL)
+    if (!listing->has_valid_texts)
         fail(listing, APM_ERR_BAD_INPUT, "a namespace, prefix or name is no valid text");
     else if (listing->is_paused)
         ask_or_pause(listing);
@@ -277,20 +277,15 @@ static void step(struct task *task, uint64_t now_ms)
         end(listing, LISTING_TOO_FEW);
 }
 
-/* NULL: a text is not valid. */
-static json_t *row_args(const struct listing_plan *plan)
+/* NULL counts as empty. False: the text is too long, or not UTF-8. */
+static bool keep_text(const char *text, char *ret_text, size_t capacity)
 {
-    const char *name = plan->name != NULL ? plan->name : plan->prefix;
-
-    if (strlen(plan->space) > ID_BYTES_MAX || (name != NULL && strlen(name) > EVENT_RESOURCE_MAX))
-        return NULL;
-    return json_pack("{s:s, s:s, s:s}", "table", row_layout(plan->table)->name, "namespace",
-                     plan->space, plan->name != NULL ? "resource" : "prefix",
-                     name != NULL ? name : "");
+    return text == NULL || text[0] == 0 ||
+           (utf8_is_valid(log_text(text)) && span_to_text(log_text(text), ret_text, capacity));
 }
 
 /* One object needs no common height, unless the namespace's revision has to be confirmed too. */
-static enum page_form form_of(const struct apm2_selection *selection)
+static enum answer_form form_of(const struct apm2_selection *selection)
 {
     return selection->name != NULL && selection->skips_revision && !selection->is_stale
                ? PAGE_OF_PRESENT_OBJECT
@@ -306,12 +301,14 @@ struct listing *listing_start(struct task *owner, const struct listing_plan *pla
     listing->plan = (struct listing_plan){.table = plan->table,
                                           .wants_json = plan->wants_json,
                                           .is_for_command = plan->is_for_command};
-    if (plan->objects != NULL) {
-        listing->form = form_of(plan->objects);
+    listing->form = plan->objects != NULL ? form_of(plan->objects) : PAGE_OF_ROWS;
+    if (plan->objects != NULL)
         listing->objects = object_pages_new(plan->objects, plan->space);
-    }
-    listing->args = plan->objects != NULL ? object_pages_args(listing->objects) : row_args(plan);
-    (void)span_to_text(log_text(plan->space), listing->space, sizeof(listing->space));
+    listing->is_for_one_row = plan->name != NULL;
+    const char *name = listing->is_for_one_row ? plan->name : plan->prefix;
+    listing->has_valid_texts =
+        keep_text(plan->space, listing->space, sizeof(listing->space)) &&
+        (plan->objects != NULL || keep_text(name, listing->name, sizeof(listing->name)));
     buf_init(&listing->rows, ROWS_BYTES_MAX);
     listing->window = plan->window != NULL ? row_window_new(plan->window) : NULL;
     task_soon(&listing->task);
@@ -327,7 +324,6 @@ void listing_free(struct listing **listing)
     leave_unfinished(self);
     quorum_read_free(&self->quorum);
     task_cancel(&self->task);
-    json_decref(self->args);
     buf_release(&self->rows);
     row_window_free(&self->window);
     object_pages_free(&self->objects);

@@ -18,10 +18,11 @@ struct found {
 };
 
 struct object_pages {
-    json_t *args;
+    struct wire_page_request request; /* borrows from `texts` */
     uint64_t limit, bytes_max, bytes;
     bool skips_revision;
     struct found found;
+    uint8_t texts[];
 };
 
 /* ---- the selection ---- */
@@ -57,22 +58,53 @@ bool selection_check(const struct apm2_selection *selection, const char *space,
             object_name_check(selection->to, OBJECT_BOUND_MAX, "a range's end", ret_detail));
 }
 
-static const char *given_or_null(const char *text)
+static uint64_t flags_of(const struct apm2_selection *selection)
 {
-    return is_given(text) ? text : NULL;
+    uint64_t flags = selection->name != NULL ? READ_BY_NAME : 0;
+
+    if (selection->omits_values)
+        flags |= READ_KEYS_ONLY;
+    if (selection->is_stale)
+        flags |= READ_STALE;
+    return flags;
+}
+
+/* Allocates the pages with a copy of the selection's texts. */
+static struct object_pages *new_pages(const struct apm2_selection *selection, const char *space)
+{
+    struct wire_page_request request = {.flags = flags_of(selection),
+                                        .table = log_text(READ_TABLE_OBJECTS)};
+    const struct {
+        const char *given;
+        struct span *kept;
+    } texts[] = {{space, &request.space},
+                 {selection->name, &request.name},
+                 {selection->prefix, &request.prefix},
+                 {selection->from, &request.from},
+                 {selection->to, &request.to},
+                 {selection->lease, &request.lease}};
+    size_t size = 0;
+
+    for (size_t i = 0; i < N_ELEMENTS(texts); i++)
+        size += is_given(texts[i].given) ? strlen(texts[i].given) : 0;
+    struct object_pages *pages = mem_new(1, sizeof(*pages) + size);
+    uint8_t *room = pages->texts;
+    for (size_t i = 0; i < N_ELEMENTS(texts); i++) {
+        if (!is_given(texts[i].given))
+            continue;
+        const struct span text = log_text(texts[i].given);
+        *texts[i].kept = span_of(memcpy(room, text.data, text.size), text.size);
+        room += text.size;
+    }
+    pages->request = request;
+    return pages;
 }
 
 struct object_pages *object_pages_new(const struct apm2_selection *selection, const char *space)
 {
-    struct object_pages *pages = mem_new(1, sizeof(*pages));
+    struct object_pages *pages = new_pages(selection, space);
 
-    pages->args = json_pack(
-        "{s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:s*, s:b, s:b, s:b}", "table", "objects", "namespace",
-        space, "name", selection->name, "prefix", given_or_null(selection->prefix), "from",
-        given_or_null(selection->from), "to", selection->to, "lease", selection->lease, "keys_only",
-        selection->omits_values, "stale", selection->is_stale, "large", true);
-    MUST(pages->args != NULL &&
-         span_to_text(log_text(space), pages->found.space, sizeof(pages->found.space)));
+    MUST(span_to_text(log_text(space), pages->found.space, sizeof(pages->found.space)));
     pages->limit = selection->limit != 0 ? selection->limit : UINT64_MAX;
     if (selection->only_counts)
         pages->limit = 0;
@@ -81,19 +113,16 @@ struct object_pages *object_pages_new(const struct apm2_selection *selection, co
     return pages;
 }
 
-json_t *object_pages_args(const struct object_pages *pages)
-{
-    return json_incref(pages->args);
-}
-
-json_t *object_pages_next_args(const struct object_pages *pages)
+struct wire_page_request object_pages_request(const struct object_pages *pages)
 {
     const struct found *found = &pages->found;
-    uint64_t n_left = pages->limit - found->shown.n;
+    const uint64_t n_left = pages->limit - found->shown.n;
+    struct wire_page_request request = pages->request;
 
-    return json_pack("{s:s*, s:I}", "after",
-                     found->shown.n > 0 ? found->list[found->shown.n - 1]->name : NULL, "limit",
-                     (json_int_t)(n_left < PAGE_OBJECTS_MAX ? n_left : PAGE_OBJECTS_MAX));
+    request.limit = n_left < PAGE_OBJECTS_MAX ? n_left : PAGE_OBJECTS_MAX;
+    if (found->shown.n > 0)
+        request.after = log_text(found->list[found->shown.n - 1]->name);
+    return request;
 }
 
 /* ---- the objects ---- */
@@ -118,7 +147,6 @@ void object_pages_free(struct object_pages **pages)
     if (*pages == NULL)
         return;
     drop_objects(&(*pages)->found);
-    json_decref((*pages)->args);
     free(*pages);
     *pages = NULL;
 }

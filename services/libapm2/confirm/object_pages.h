@@ -4,9 +4,7 @@
 #ifndef APM2_LIBAPM2_OBJECT_PAGES_H
 #define APM2_LIBAPM2_OBJECT_PAGES_H
 
-#include <jansson.h>
-
-#include "common/pure/wire/wire.h"
+#include "common/pure/read/typed_read.h"
 #include "services/libapm2/apm2_objects.h"
 
 struct object_pages;
@@ -20,9 +18,8 @@ struct object_pages *object_pages_new(const struct apm2_selection *selection, co
 /* NULL is fine. */
 void object_pages_free(struct object_pages **pages);
 
-/* The arguments of all its questions, and those of the next page besides. New references. */
-json_t *object_pages_args(const struct object_pages *pages);
-json_t *object_pages_next_args(const struct object_pages *pages);
+/* The request for the next page, without a height. It borrows until the pages are cleared. */
+struct wire_page_request object_pages_request(const struct object_pages *pages);
 
 /* The listing begins again. */
 void object_pages_clear(struct object_pages *pages);

@@ -25,7 +25,6 @@ enum phase { GATHERING, LINGERING, HEARING, ENDED };
 
 /* What the reads of one engine learn from each other. */
 struct read_history {
-    uint64_t agreeing, n_turns; /* the seats that agreed last, and when */
     uint64_t next_hearing_ms;
     struct round_trip trip; /* of first answers: a busy cluster must not get every read twice */
 };
@@ -34,7 +33,7 @@ struct quorum_read {
     struct task task;
     struct task *owner;
     struct quorum_read_plan plan; /* only its flags are used */
-    char *verb, *args, *digest_args;
+    char *verb, *args;
     struct witnesses witnesses;
     enum phase phase;
     struct request *request; /* that it works for; NULL: its owner takes the answer */
@@ -48,6 +47,7 @@ struct quorum_read {
     enum apm2_read_end end;
     struct agreed_answer agreed;
     uint64_t agreeing, suspects;
+    uint64_t laggards;                 /* had not done their part when more seats had to be asked */
     struct answer_digest *first_round; /* of the hearing */
 };
 
@@ -171,8 +171,9 @@ static void settle(struct quorum_read *quorum, uint64_t seats, uint64_t now_ms)
     const struct witnesses *witnesses = &quorum->witnesses;
 
     quorum->agreed = witnesses_agreed(witnesses, seats, witnesses->fanout.n_needed);
-    quorum->agreeing = history_of(quorum)->agreeing = seats;
-    history_of(quorum)->n_turns = seats_of(quorum)->n_turns;
+    quorum->agreeing = seats;
+    seats_demote(seats_of(quorum), quorum->laggards);
+    seats_demote(seats_of(quorum), witnesses->fanout.called & ~seats);
     quorum->phase = LINGERING;
     quorum->next_ms = now_ms + (quorum->plan.asks_all ? LINGER_MS : 0);
     linger(quorum, now_ms);
@@ -221,8 +222,8 @@ static bool fall_short(struct quorum_read *quorum, uint64_t absent)
 
 static uint64_t slack_ms(const struct quorum_read *quorum)
 {
-    return retry_pause_ms(quorum->digest_args != NULL ? PAGE_SLACK_MS : SLACK_MS, quorum->n_rounds,
-                          SLACK_MAX_MS);
+    return retry_pause_ms(form_is_page(quorum->plan.form) ? PAGE_SLACK_MS : SLACK_MS,
+                          quorum->n_rounds, SLACK_MAX_MS);
 }
 
 /* First the seats that were not asked, and then again those whose answers settle nothing. */
@@ -236,6 +237,9 @@ static void ask_more(struct quorum_read *quorum, const struct tally *tally, uint
 
     if (!needs_spare && now_ms < quorum->next_ms)
         return;
+    if (witnesses->senders != UINT64_MAX)
+        quorum->laggards = (witnesses->fanout.called & ~told) |
+                           (witnesses->senders & tally_without_content(tally));
     if (!tally_has_content(tally))
         witnesses->senders = UINT64_MAX;
     if (spare != 0 || are_enough)
@@ -293,28 +297,14 @@ static void gather(struct quorum_read *quorum, uint64_t now_ms)
         ask_more(quorum, &tally, now_ms);
 }
 
-/* Those that agreed last time come first, and those that have lied last. */
-static uint64_t choose_first_asked(const struct quorum_read *quorum)
-{
-    const struct seats *seats = seats_of(quorum);
-    const struct read_history *history = history_of(quorum);
-    uint64_t trusted = ~seats_doubted(seats),
-             working = trusted & ~seats_where(seats, link_is_failing);
-    const uint64_t ranks[] = {history->n_turns == seats->n_turns ? working & history->agreeing : 0,
-                              working, trusted, UINT64_MAX};
-    uint64_t chosen = 0;
-
-    for (size_t i = 0; i < N_ELEMENTS(ranks); i++)
-        chosen = seats_fill(seats, chosen, ranks[i], seats->n_needed);
-    return chosen;
-}
-
 static void ask_first(struct quorum_read *quorum, uint64_t now_ms)
 {
-    uint64_t chosen = choose_first_asked(quorum);
+    const struct seats *seats = seats_of(quorum);
+    uint64_t chosen = seats_best(seats, seats_all(seats), seats->n_needed);
 
-    quorum->witnesses.senders = seats_fill(seats_of(quorum), 0, chosen, 1);
+    quorum->witnesses.senders = seats_best(seats, chosen, 1);
     fanout_widen(&quorum->witnesses.fanout, quorum->plan.asks_all ? UINT64_MAX : chosen);
+    quorum->laggards = 0;
     quorum->latency_ms = quorum->overdue_ms = CLOCK_NEVER;
     quorum->next_ms = now_ms + FIRST_ANSWER_MS + allowance_ms(quorum);
 }
@@ -348,10 +338,10 @@ static struct read_context context_of(const struct quorum_read_plan *plan)
     json_t *args = plan->args != NULL ? answer_read(plan->args) : NULL;
     const struct read_context context = {
         .rule = read_rule_for(plan->verb),
-        .wants_page = plan->digest_args != NULL,
         .form = plan->form,
         .table = plan->table,
-        .is_stale = json_is_true(json_object_get(args, "stale")),
+        .is_stale = plan->page != NULL ? (plan->page->flags & READ_STALE) != 0
+                                       : json_is_true(json_object_get(args, "stale")),
         .is_for_bundle = json_object_get(args, "bundle") != NULL,
     };
 
@@ -373,12 +363,14 @@ struct quorum_read *quorum_read_start(struct task *owner, const struct quorum_re
                                    .plan = *plan,
                                    .verb = mem_strdup(plan->verb),
                                    .args = copy_or_null(plan->args),
-                                   .digest_args = copy_or_null(plan->digest_args),
+
                                    .began_ms = io_now_ms()};
-    quorum->witnesses = (struct witnesses){.context = context_of(plan),
-                                           .verb = quorum->verb,
-                                           .args = quorum->args,
-                                           .digest_args = quorum->digest_args};
+    quorum->witnesses =
+        (struct witnesses){.context = context_of(plan), .verb = quorum->verb, .args = quorum->args};
+    if (plan->page != NULL) {
+        quorum->witnesses.for_senders.page = quorum->witnesses.for_witnesses.page = *plan->page;
+        quorum->witnesses.for_witnesses.page.flags |= READ_WITNESS;
+    }
     witnesses_init(&quorum->witnesses, &quorum->task);
     task_soon(&quorum->task);
     return quorum;
@@ -418,7 +410,6 @@ void quorum_read_free(struct quorum_read **quorum)
     free(self->first_round);
     free(self->verb);
     free(self->args);
-    free(self->digest_args);
     free(self);
     *quorum = NULL;
 }

@@ -1,7 +1,7 @@
 /*
  * quorum_read - one question, asked until f + 1 validators agree on the fact of its answer.
  *
- * It begins with f + 1 validators, those that agreed last time. If one of them fails, is slow or
+ * It begins with f + 1 validators, which seats_best chooses. If one of them fails, is slow or
  * differs, all are asked, and asked again. A validator that keeps contradicting the others is named
  * before the quorum read ends. A quorum read has no deadline; its owner is run when it has ended.
  * All functions need the engine's mutex.
@@ -15,12 +15,12 @@
 
 struct quorum_read;
 
-/* The texts are copied. */
+/* The texts are copied, except for those of `page`, which are borrowed until the read ends. */
 struct quorum_read_plan {
     const char *verb;
-    const char *args;        /* NULL: none */
-    const char *digest_args; /* not NULL: the answer is a page; a witness gets these */
-    enum page_form form;
+    const char *args; /* NULL: none */
+    enum answer_form form;
+    const struct wire_page_request *page; /* replaces `args`, unless the form is ANSWER_IN_JSON */
     enum row_table table;
     bool may_fall_short;     /* else it only ends with APM2_READ_CONFIRMED */
     bool may_end_unanswered; /* else it waits until some validator answers */

@@ -32,7 +32,6 @@ static const struct read_rule rules[] = {QUERIES(RULE){.verb = ""}};
 static const struct row_field other_fields[] = {
     {"state", ROW_CHOICE, ROLE_LOWER, SHOWN_ALWAYS, NAMES("ordered", "executed")},
     {"age_ms", ROW_NUMBER, ROLE_UPPER, SHOWN_IF_SET, NULL},
-    {"at_height", ROW_NUMBER, ROLE_UPPER, SHOWN_IF_SET, NULL},
 };
 
 const struct read_rule *read_rule_find(const char *verb)
@@ -212,16 +211,40 @@ static struct answer_digest of_refusal(const struct read_context *context,
     return answer;
 }
 
-static struct answer_digest of_page(const struct read_context *context, struct span bytes)
+/* No honest validator sends it, so it never agrees with one. */
+static struct answer_digest of_malformed(void)
+{
+    return of_bytes(span_of("", 0));
+}
+
+/* A position has no fact. Its height and time are details. */
+static struct answer_digest of_position(const struct read_context *context,
+                                        const struct typed_reply *reply)
+{
+    if (reply == NULL || reply->kind != REPLY_POSITION || reply->position.at_height > INT64_MAX ||
+        reply->position.time_ms > INT64_MAX)
+        return of_malformed();
+    const uint64_t details[] = {reply->position.at_height,
+                                context->form == POSITION_OF_ROWS ? reply->position.time_ms : 0};
+
+    return (struct answer_digest){.is_told = true,
+                                  .is_present = true,
+                                  .proves_nothing = context->is_stale,
+                                  .all = hash_bytes(span_of(details, sizeof(details)))};
+}
+
+static struct answer_digest of_page(const struct read_context *context,
+                                    const struct typed_reply *reply)
 {
     bool is_of_present = context->form == PAGE_OF_PRESENT_OBJECT;
-    struct wire_page page;
 
-    if (wire_decode_as(WIRE_page, bytes, &page) != WIRE_OK ||
-        !(context->form == PAGE_OF_ROWS
+    if (reply == NULL || reply->kind != REPLY_PAGE)
+        return of_malformed();
+    const struct wire_page page = reply->page;
+    if (!(context->form == PAGE_OF_ROWS
               ? vouched_details_fit(context->table, page.details, page.n_rows)
               : page.details.size == 0))
-        return of_bytes(bytes);
+        return of_malformed();
     struct answer_digest answer = {.is_told = true,
                                    .is_present = !is_of_present || page.n_rows > 0,
                                    .lacks_content = !hash_is_zero(&page.digest)};
@@ -239,6 +262,8 @@ struct answer_digest answer_digest_of(const struct read_context *context,
 {
     if (strcmp(statement->error, apm_err_name(APM_OK)) != 0)
         return of_refusal(context, statement);
-    return context->wants_page ? of_page(context, statement->page)
-                               : of_answer(context, statement->text);
+    if (context->form == ANSWER_IN_JSON)
+        return of_answer(context, statement->text);
+    return form_is_position(context->form) ? of_position(context, statement->typed)
+                                           : of_page(context, statement->typed);
 }

@@ -8,6 +8,7 @@
 #define APM2_LIBAPM2_READ_RULES_H
 
 #include "common/pure/read/row.h"
+#include "common/pure/read/typed_read.h"
 #include "services/libapm2/confirm/tally.h"
 
 struct read_rule {
@@ -31,21 +32,33 @@ const struct row_field *read_rule_field(const struct read_rule *rule, const char
 
 /* What a validator has replied. */
 struct statement {
-    const char *error; /* "OK" */
-    const char *text;  /* JSON */
-    struct span page;  /* a message `page` instead; size 0: none */
+    const char *error;               /* "OK" */
+    const char *text;                /* JSON */
+    const struct typed_reply *typed; /* in its place; both NULL: the reply is malformed */
 };
 
-enum page_form {
+enum answer_form {
+    ANSWER_IN_JSON,
+    POSITION_OF_ROWS,
+    POSITION_OF_OBJECTS, /* objects are not judged by time, so only the height counts */
     PAGE_OF_ROWS,
     PAGE_OF_OBJECTS,
     PAGE_OF_PRESENT_OBJECT, /* each validator answers at its own height, which is no fact */
 };
 
+static inline bool form_is_position(enum answer_form form)
+{
+    return form == POSITION_OF_ROWS || form == POSITION_OF_OBJECTS;
+}
+
+static inline bool form_is_page(enum answer_form form)
+{
+    return form != ANSWER_IN_JSON && !form_is_position(form);
+}
+
 struct read_context {
     const struct read_rule *rule;
-    bool wants_page;
-    enum page_form form;
+    enum answer_form form;
     enum row_table table; /* of a page of rows */
     bool is_stale;        /* validators answer from memory, each at its own height */
     bool is_for_bundle;   /* one that has pruned its block cannot find it */

@@ -29,6 +29,16 @@ bool tally_is_split(const struct tally *tally)
     return told != 0 && tally_supporters(tally, &tally->digests[seats_first(told)].fact) != told;
 }
 
+uint64_t tally_without_content(const struct tally *tally)
+{
+    uint64_t seats = 0;
+
+    for (uint32_t i = 0; i < tally->n_seats; i++)
+        if (tally->digests[i].lacks_content)
+            seats |= seat_bit(i);
+    return seats;
+}
+
 static bool is_vouched_content(const struct tally *tally, const struct answer_digest *answer)
 {
     return answer->is_told && !answer->lacks_content &&

@@ -35,6 +35,8 @@ uint64_t tally_told(const struct tally *tally);
 uint64_t tally_supporters(const struct tally *tally, const struct hash *fact);
 /* Do two state different facts? */
 bool tally_is_split(const struct tally *tally);
+/* The seats that have sent only a digest. */
+uint64_t tally_without_content(const struct tally *tally);
 /* Has somebody sent content that f + 1 vouch for? */
 bool tally_has_content(const struct tally *tally);
 

@@ -45,10 +45,14 @@ static void reset(struct fanout *fanout, uint64_t now_ms)
 static struct fanout_query query(struct fanout *fanout, uint32_t seat)
 {
     const struct witnesses *witnesses = OWNER_OF(fanout, struct witnesses, fanout);
-    bool sends_all = witnesses->digest_args == NULL || seats_have(witnesses->senders, seat);
-    const char *args = sends_all ? witnesses->args : witnesses->digest_args;
+    struct fanout_query query = {.verb = witnesses->verb};
 
-    return (struct fanout_query){witnesses->verb, args != NULL ? mem_strdup(args) : NULL, 0};
+    if (witnesses->context.form != ANSWER_IN_JSON)
+        query.read = seats_have(witnesses->senders, seat) ? &witnesses->for_senders
+                                                          : &witnesses->for_witnesses;
+    else if (witnesses->args != NULL)
+        query.args = mem_strdup(witnesses->args);
+    return query;
 }
 
 static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct request **reply,
@@ -56,8 +60,9 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
 {
     struct witnesses *witnesses = OWNER_OF(fanout, struct witnesses, fanout);
     const struct apm2_error_detail *detail = &(*reply)->receipt.detail;
-    const struct refusal refusal =
-        (*reply)->answer == NULL ? refusal_in(detail) : (struct refusal){.err = APM_OK};
+    const struct refusal refusal = (*reply)->receipt.fate != APM2_FATE_FINAL
+                                       ? refusal_in(detail)
+                                       : (struct refusal){.err = APM_OK};
 
     (void)now_ms;
     witnesses->not_current &= ~seat_bit(seat);
@@ -88,10 +93,9 @@ void witnesses_init(struct witnesses *witnesses, struct task *owner)
 
 static struct statement statement_of(const struct request *said)
 {
-    if (said->answer == NULL)
-        return (struct statement){said->receipt.detail.error, said->refusal, {NULL, 0}};
-    return (struct statement){apm_err_name(APM_OK), said->answer,
-                              span_of(said->page, said->page_size)};
+    if (said->receipt.fate != APM2_FATE_FINAL)
+        return (struct statement){said->receipt.detail.error, said->refusal, NULL};
+    return (struct statement){apm_err_name(APM_OK), said->answer, said->typed};
 }
 
 uint64_t witnesses_told(const struct witnesses *witnesses)
@@ -113,7 +117,7 @@ bool witnesses_say_alike(const struct witnesses *witnesses, uint64_t seats)
         if (first == NULL || answer == NULL || strcmp(answer, first) != 0)
             return false;
     }
-    return !witnesses->context.wants_page;
+    return true;
 }
 
 struct tally witnesses_examine(struct witnesses *witnesses)

@@ -13,7 +13,8 @@
 struct witnesses {
     struct read_context context;
     const char *verb, *args;
-    const char *digest_args; /* for all but the senders; NULL: `args` */
+    /* Unless the form is ANSWER_IN_JSON, the senders get the first, and the others the second. */
+    struct typed_read for_senders, for_witnesses;
     uint64_t senders;
 
     struct fanout fanout;

@@ -181,7 +181,8 @@ static void choose_node(struct engine *engine)
     struct seats *seats = &engine->panel->seats;
     const struct failover_nodes nodes = survey(engine);
     uint32_t node = engine->preferred > 0 ? engine->preferred - 1 : engine->node;
-    bool must_turn = engine->preferred > 0 || seats->epoch != engine->cluster->epoch;
+    const bool is_preferred = engine->preferred > 0;
+    bool must_turn = is_preferred || seats->epoch != engine->cluster->epoch;
     uint64_t now_ms = io_now_ms();
 
     engine->preferred = 0;
@@ -197,6 +198,8 @@ static void choose_node(struct engine *engine)
         must_turn = failover_judge(&engine->failover, &nodes, now_ms, &node);
     if (must_turn)
         turn_to(engine, node);
+    if (is_preferred)
+        seats->seated[seats->first]->demotion = 0;
     if (engine->seats_version != seats->generation + seats->n_connects) {
         engine->seats_version = seats->generation + seats->n_connects;
         tasks_soon(&engine->on_seats);

@@ -19,7 +19,7 @@ static const struct seats *seats_of(const struct fanout *fanout)
 
 struct fanout_query fanout_query_of(const char *verb, json_t *args)
 {
-    const struct fanout_query query = {verb, json_dumps(args, JSON_COMPACT), 0};
+    const struct fanout_query query = {verb, json_dumps(args, JSON_COMPACT), 0, NULL};
 
     MUST(query.args != NULL);
     json_decref(args);
@@ -162,6 +162,7 @@ static void ask(struct fanout *fanout, uint32_t i, uint64_t now_ms)
 
     seat->request = request_for_seat(fanout->owner, i, query.verb, query.args);
     seat->request->report = fanout->report;
+    seat->request->read = query.read;
     if (!request_send(seat->request)) {
         request_free(&seat->request);
         fanout->unsent |= seat_bit(i);

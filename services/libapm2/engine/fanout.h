@@ -17,6 +17,8 @@ struct fanout_query {
     const char *verb;
     char *args;       /* the fanout frees it; NULL: none */
     uint64_t hold_ms; /* for so long the node may wait for news before it answers */
+    /* Sent in place of `args`, and borrowed while the query is under way. NULL: none. */
+    const struct typed_read *read;
 };
 
 enum fanout_verdict {

@@ -272,6 +272,7 @@ bool request_send(struct request *request)
         .verb = request->verb,
         .args = request->args,
         .report = request->report,
+        .read = request->read,
         .refusal_rule = refusal_rule_of(request),
         .signed_ms = request->signed_ms,
         .seat = has_flag(request, REQUEST_ONCE) ? request->seat : engine_seats(engine)->first,
@@ -474,7 +475,7 @@ void request_free(struct request **request)
     free(self->args);
     free(self->answer);
     free(self->refusal);
-    free(self->page);
+    free(self->typed);
     free(self->codes);
     free(self);
     *request = NULL;

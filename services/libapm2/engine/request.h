@@ -71,7 +71,8 @@ struct request {
 
     char *verb; /* NULL: a bundle */
     char *args;
-    struct span report; /* of its fanout */
+    struct span report;            /* of its fanout */
+    const struct typed_read *read; /* likewise */
     uint32_t seat;
     struct request_delegate *delegate;
 
@@ -89,9 +90,8 @@ struct request {
     /* The result. A question is FINAL when it has an answer. */
     struct apm2_receipt receipt;
     char *answer;
-    char *refusal; /* of a question: the JSON */
-    uint8_t *page; /* an answer that is a message `page` */
-    size_t page_size;
+    char *refusal;             /* of a question: the JSON */
+    struct typed_reply *typed; /* the answer to `read`; NULL: there is none, or it is malformed */
     uint8_t *codes;
 };
 

@@ -2,6 +2,8 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "common/platform/json/read_json.h"
+#include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "services/libapm2/engine/merge.h"
 #include "services/libapm2/base/failure.h"
@@ -114,14 +116,21 @@ static void on_outcome(struct request *request, const struct apm2_reply *reply)
         request_settle(request, reply);
 }
 
+static struct typed_reply *keep_typed(const struct typed_read *read, const struct apm2_reply *reply)
+{
+    const struct typed_reply *typed = reply->leases != NULL ? reply->leases->typed : NULL;
+
+    if (typed == NULL)
+        return read_json_parse_reply(read, log_text(reply->detail));
+    return typed_reply_copy(typed, mem_resize(NULL, typed_reply_size(typed)));
+}
+
 static void on_answer(struct request *request, const struct apm2_reply *reply)
 {
-    request->answer = mem_strdup(reply->detail);
-    if (reply->leases != NULL && reply->leases->page.size > 0) {
-        request->page_size = reply->leases->page.size;
-        request->page = mem_resize(NULL, request->page_size);
-        memcpy(request->page, reply->leases->page.data, request->page_size);
-    }
+    if (request->read != NULL)
+        request->typed = keep_typed(request->read, reply);
+    else
+        request->answer = mem_strdup(reply->detail);
     request_end(request, APM2_FATE_FINAL);
 }
 

@@ -62,7 +62,7 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
     fanout->report = canvass->report;
     return (struct fanout_query){
         "observations", canvass->args != NULL ? json_dumps(canvass->args, JSON_COMPACT) : NULL,
-        canvass->hold_ms};
+        canvass->hold_ms, NULL};
 }
 
 /* Values may be dense, so this allows more than answer_read. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/platform/json/read_json.h"
 #include "common/platform/net/client_listener.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
@@ -18,11 +19,16 @@
 #define FOLLOW_EVERY_MS 10000u
 /* The time of a larger request says more about bandwidth than about distance. */
 #define TIMED_BYTES_MAX (16u * KIB)
+/* For so long after a typed reply, reads are sent as typed messages. libzmq reconnects unnoticed,
+ * so after a longer pause the node may have gone back to a version that would drop them. */
+#define TYPED_FOR_MS 1000u
 /* The library's own; callers number theirs from below. */
 #define FOLLOW_REQUEST UINT64_MAX
 
 struct apm2_client {
     struct apm2_leases leases; /* of the last reply */
+    struct typed_reply typed;  /* likewise */
+    uint64_t typed_until_ms;
     struct apm2_cluster *cluster;
     struct io_socket *socket;
     struct client_traffic traffic;
@@ -112,7 +118,7 @@ static bool transmit(struct apm2_client *client, enum wire_id id, const void *me
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE, NULL);
     struct client_traffic *traffic = &client->traffic;
     if (!io_send(client->socket, span_of(client->out, size))) {
-        client->timed_ms = traffic->unanswered_ms = 0;
+        client->timed_ms = client->typed_until_ms = traffic->unanswered_ms = 0;
         return apm2_fail(ret_detail, APM_ERR_BUSY, NULL);
     }
     if (traffic->unanswered_ms == 0 && id != WIRE_await_outcome)
@@ -302,6 +308,38 @@ bool apm2_client_query(struct apm2_client *client, uint64_t request, const char 
     return send_query(client, &query, ret_detail);
 }
 
+static bool send_typed(struct apm2_client *client, uint64_t request, struct typed_read read,
+                       struct apm2_error_detail *ret_detail)
+{
+    if (read.is_stream) {
+        read.stream.request = request;
+        read.stream.actor = client->actor;
+        read.stream.proof = client->proof;
+        return transmit(client, WIRE_stream_request, &read.stream, ret_detail);
+    }
+    read.page.request = request;
+    read.page.actor = client->actor;
+    read.page.proof = client->proof;
+    return transmit(client, WIRE_page_request, &read.page, ret_detail);
+}
+
+bool client_read(struct apm2_client *client, uint64_t request, const struct typed_read *read,
+                 struct apm2_error_detail *ret_detail)
+{
+    struct buf args;
+
+    client_follow(client);
+    if (client->is_signed_in && io_now_ms() < client->typed_until_ms)
+        return send_typed(client, request, *read, ret_detail);
+    buf_init(&args, JSON_BYTES_MAX);
+    read_json_print_args(read, &args);
+    const char *verb = read_json_verb(read);
+    const struct wire_query query = {request, span_of(verb, strlen(verb)), buf_span(&args)};
+    const bool is_sent = send_query(client, &query, ret_detail);
+    buf_release(&args);
+    return is_sent;
+}
+
 bool client_report(struct apm2_client *client, uint64_t request, struct span report,
                    struct apm2_error_detail *ret_detail)
 {
@@ -452,10 +490,13 @@ static bool take(struct apm2_client *client, struct span bytes, struct apm2_repl
         take_outcome(client, &message.outcome, reply);
         return true;
     }
-    if (message.id == WIRE_page && message.page.request != FOLLOW_REQUEST) {
-        client->leases = (struct apm2_leases){.page = bytes};
+    if (typed_reply_of_message(&message, &client->typed) &&
+        client->typed.request != FOLLOW_REQUEST) {
+        if (message.id != WIRE_page)
+            client->typed_until_ms = client->traffic.heard_ms + TYPED_FOR_MS;
+        client->leases = (struct apm2_leases){.typed = &client->typed};
         *reply = (struct apm2_reply){.kind = APM2_ANSWER,
-                                     .request = message.page.request,
+                                     .request = client->typed.request,
                                      .error = "OK",
                                      .detail = "{}",
                                      .leases = &client->leases};

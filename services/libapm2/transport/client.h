@@ -4,13 +4,14 @@
 #ifndef APM2_CLIENT_H
 #define APM2_CLIENT_H
 
+#include "common/pure/read/typed_read.h"
 #include "services/libapm2/cluster/cluster.h"
 
 /* What a reply holds beyond its public fields. */
 struct apm2_leases {
     struct blobs list;
-    struct span page; /* of an answer: the message, if it is a page */
-    uint32_t first;   /* the event whose blob is at `cursor`; those before it are out of reach */
+    const struct typed_reply *typed; /* of an answer; NULL: it is JSON */
+    uint32_t first; /* the event whose blob is at `cursor`; those before it are out of reach */
     size_t cursor;
 };
 
@@ -51,6 +52,9 @@ struct client_traffic {
 
 const struct client_traffic *client_traffic(const struct apm2_client *client);
 
+/* Like apm2_client_query. The read goes as a typed message if the node is known to take those. */
+bool client_read(struct apm2_client *client, uint64_t request, const struct typed_read *read,
+                 struct apm2_error_detail *ret_detail);
 /* Like apm2_client_query, for a signed report. The client has signed in. */
 bool client_report(struct apm2_client *client, uint64_t request, struct span report,
                    struct apm2_error_detail *ret_detail);

@@ -26,6 +26,7 @@ struct link {
     uint64_t urgent_ms;  /* the last renewal was sent */
     /* After the node has refused the connection for its limit, only a renewal reopens it early. */
     uint64_t closed_until_ms;
+    uint64_t demotion; /* see seats_demote; a later one is higher, and 0 is none */
     uint32_t n_closings, n_stalls;
     bool is_over_limit;
     bool lacks_descriptors;

@@ -100,6 +100,8 @@ static bool transmit(struct apm2_client *client, const struct panel_request *req
         return client_submit_quietly(client, request->number, request->bundle, ret_detail);
     if (request->bundle != NULL)
         return apm2_client_submit(client, request->number, request->bundle, ret_detail);
+    if (request->read != NULL)
+        return client_read(client, request->number, request->read, ret_detail);
     if (request->report.size > 0)
         return client_report(client, request->number, request->report, ret_detail);
     return apm2_client_query(client, request->number, request->verb, request->args, ret_detail);

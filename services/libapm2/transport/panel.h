@@ -25,8 +25,9 @@ struct panel_request {
     uint64_t number;
     const struct apm2_bundle *bundle; /* NULL: a query */
     const char *verb;
-    const char *args;   /* NULL: none */
-    struct span report; /* a signed report, which is sent in place of the query */
+    const char *args;              /* NULL: none */
+    struct span report;            /* a signed report, which is sent in place of the query */
+    const struct typed_read *read; /* likewise; NULL: none */
     uint32_t seat;
     enum refusal_rule refusal_rule;
     uint64_t signed_ms; /* for reply_resolve_pruned */

@@ -103,7 +103,6 @@ bool seats_turn_to(struct seats *seats, uint32_t node)
         link != NULL && link->seat != SEAT_NONE && seats->epoch == seats->cluster->epoch &&
         (link->seat == seats->first || is_validator(seats, seats->seated[seats->first]->node));
 
-    seats->n_turns++;
     if (keeps_seats)
         seats->first = link->seat;
     else
@@ -239,6 +238,42 @@ uint64_t seats_usual(const struct seats *seats)
 
     return seats_fill(seats, seats_fill(seats, 0, ~seats_where(seats, link_is_failing), n),
                       UINT64_MAX, n);
+}
+
+void seats_demote(const struct seats *seats, uint64_t which)
+{
+    uint64_t newest = 0;
+
+    for (uint32_t i = 0; i < seats->n; i++)
+        if (seats->seated[i]->demotion > newest)
+            newest = seats->seated[i]->demotion;
+    for (; which != 0; which &= which - 1)
+        seats->seated[seats_first(which)]->demotion = newest + 1;
+}
+
+static uint32_t least_demoted(const struct seats *seats, uint64_t candidates)
+{
+    uint32_t best = seats_first(seats_fill(seats, 0, candidates, 1));
+
+    for (uint32_t i = 0; i < seats->n; i++) {
+        const uint32_t seat = (seats->first + i) % seats->n;
+        if (seats_have(candidates, seat) &&
+            seats->seated[seat]->demotion < seats->seated[best]->demotion)
+            best = seat;
+    }
+    return best;
+}
+
+uint64_t seats_best(const struct seats *seats, uint64_t candidates, uint32_t n)
+{
+    const uint64_t trusted = candidates & ~seats_doubted(seats);
+    const uint64_t ranks[] = {trusted & ~seats_where(seats, link_is_failing), trusted, candidates};
+    uint64_t chosen = 0;
+
+    for (size_t i = 0; i < N_ELEMENTS(ranks); i++)
+        while (seats_count(chosen) < n && (ranks[i] & ~chosen) != 0)
+            chosen |= seat_bit(least_demoted(seats, ranks[i] & ~chosen));
+    return chosen;
 }
 
 void seats_doubt(const struct seats *seats, uint32_t seat)

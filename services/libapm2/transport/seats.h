@@ -21,7 +21,6 @@ struct seats {
     uint32_t n;
     uint32_t n_needed; /* to agree: f + 1 */
     uint32_t first;
-    uint64_t n_turns;
     struct link *seated[VALIDATORS_MAX];
     struct link *links[IO_WAIT_MAX]; /* also to nodes without a seat */
     uint32_t n_links;
@@ -48,6 +47,12 @@ uint64_t seats_where(const struct seats *seats, bool (*is_so)(const struct link 
 uint64_t seats_fill(const struct seats *seats, uint64_t chosen, uint64_t candidates, uint32_t n);
 /* 2f + 1 seats, so that f may be silent or lie. Nodes that cannot be reached come last. */
 uint64_t seats_usual(const struct seats *seats);
+/* These seats were asked for a read, and were late or differed. That proves no fault, but later
+ * reads prefer all others, so that a faulty node does not cost each of them a retry. */
+void seats_demote(const struct seats *seats, uint64_t which);
+/* The `n` candidates that a read should rely on. Nodes that have lied come last, after those that
+ * cannot be reached. Among equals, the one whose demotion is longest ago comes first. */
+uint64_t seats_best(const struct seats *seats, uint64_t candidates, uint32_t n);
 /* NULL: the cluster's node of this index has no link. */
 const struct link *seats_link_of(const struct seats *seats, uint32_t node);
 uint64_t seat_allowance_ms(const struct seats *seats, uint32_t seat);

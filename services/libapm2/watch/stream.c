@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/os/buf.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
+#include "common/pure/stream/body_wait.h"
 #include "common/pure/stream/stream_tally.h"
 #include "services/libapm2/watch/stream_witness.h"
 #include "services/libapm2/watch/watch_shared.h"
@@ -29,7 +29,13 @@ struct stream {
     enum stream_kind kind;
     uint64_t id;
     struct stream_filter filter;
+    uint8_t filter_bytes[STREAM_KEYS_MAX * STREAM_KEY_BYTES]; /* the questions borrow them */
+    size_t filter_size;
     bool is_aimed;
+
+    uint32_t sender;
+    struct body_wait body_wait;
+    uint64_t all_send_below; /* a question for an earlier position asks for bodies at any seat */
 
     bool is_hurried;
     struct fanout fanout;
@@ -46,6 +52,12 @@ static const struct seats *seats_of(const struct stream *stream)
     return engine_seats(stream->owner->engine);
 }
 
+static void choose_sender(struct stream *stream, uint64_t candidates)
+{
+    stream->sender = seats_first(seats_best(seats_of(stream), candidates, 1));
+    stream->body_wait = (struct body_wait){.is_waiting = false};
+}
+
 static void take_seats(struct fanout *fanout, uint64_t now_ms)
 {
     struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
@@ -54,6 +66,7 @@ static void take_seats(struct fanout *fanout, uint64_t now_ms)
     for (uint32_t i = 0; i < stream->tally.n; i++)
         stream_witness_clear(&stream->witnesses[i]);
     stream_tally_begin(&stream->tally, fanout->n_seats, fanout->n_needed, stream->tally.next);
+    choose_sender(stream, seats_all(seats_of(stream)));
 }
 
 void stream_free(struct stream **stream)
@@ -74,6 +87,10 @@ void stream_aim(struct stream *stream, uint64_t from, const struct stream_filter
         return;
     stream->is_aimed = true;
     stream->filter = *filter;
+    stream->filter_size = stream_filter_encode(filter, stream->filter_bytes);
+    if (from != tally->next)
+        stream->all_send_below = 0;
+    body_wait_end(&stream->body_wait, io_now_ms());
     stream->refused_ms = 0;
     stream_tally_begin(tally, tally->n, tally->needed, from);
     for (uint32_t i = 0; i < tally->n; i++) {
@@ -118,7 +135,7 @@ bool stream_is_at_tip(const struct stream *stream)
 
     for (uint32_t i = 0; i < stream->tally.n; i++) {
         const struct stream_witness *witness = &stream->witnesses[i];
-        n += witness->bytes != NULL && witness->page.n_records <= stream->tally.next;
+        n += witness->reply != NULL && witness->page.n_records <= stream->tally.next;
     }
     return n >= stream->tally.needed && stream_n_records(stream) <= stream->tally.next;
 }
@@ -150,7 +167,7 @@ static uint32_t count_answering(const struct stream *stream, uint64_t now_ms)
 
     for (uint32_t i = 0; i < stream->tally.n; i++) {
         const struct stream_witness *witness = &stream->witnesses[i];
-        n += witness->bytes != NULL && !seats_have(stream->fanout.failing, i) &&
+        n += witness->reply != NULL && !seats_have(stream->fanout.failing, i) &&
              (now_ms < witness->page_ms + LIAR_PAUSE_MS + STREAM_OVERDUE_MS ||
               stream_tally_is_waiting(&stream->tally, i));
     }
@@ -350,8 +367,10 @@ bool stream_next(struct stream *stream, struct span *ret_item)
     uint64_t before = tally->next;
     bool has_item = stream_tally_next(tally, ret_item);
 
-    if (tally->next > before)
+    if (tally->next > before) {
         stream->heard_ms = io_now_ms();
+        body_wait_end(&stream->body_wait, stream->heard_ms);
+    }
     for (uint32_t i = 0; tally->contradictors != 0 && i < tally->n; i++)
         if ((tally->contradictors >> i & 1) != 0)
             doubt(stream, i, io_now_ms());
@@ -367,30 +386,67 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
 {
     struct stream *stream = OWNER_OF(fanout, struct stream, fanout);
     struct stream_witness *witness = &stream->witnesses[seat];
-    bool may_wait = !stream->is_hurried && witness->bytes != NULL && stream->eras.n > 0;
+    bool may_wait = !stream->is_hurried && witness->reply != NULL && stream->eras.n > 0;
     /* A node that is a block behind would answer a hurried question with nothing. */
     bool wakes = stream->is_hurried && stream->eras.n > 0 && witness->page.rules >= RULES_WAKING;
-    uint8_t keys[STREAM_KEYS_MAX * STREAM_KEY_BYTES];
-    struct buf args;
+    struct wire_stream_request request = {
+        .flags = READ_TYPED_REPLY | READ_LARGE,
+        .space = span_of(stream->space, strlen(stream->space)),
+        .kind = stream->kind,
+        .from = stream_tally_from(&stream->tally, seat),
+        .wait_ms = may_wait ? STREAM_WAIT_MS : (wakes ? IDLE_PAUSE_MS : 0),
+        .id = stream->id,
+        .filter = span_of(stream->filter_bytes, stream->filter_size),
+    };
 
-    witness->from = stream_tally_from(&stream->tally, seat);
-    buf_init(&args, READ_ARGS_BYTES_MAX);
-    (void)buf_text(&args, "{\"namespace\":");
-    (void)buf_json_string(&args, span_of(stream->space, strlen(stream->space)));
-    (void)buf_printf(&args, ",\"kind\":\"%s\",\"from\":%llu,\"id\":%llu,\"wait_ms\":%u",
-                     stream_kind_name(stream->kind), (unsigned long long)witness->from,
-                     (unsigned long long)stream->id,
-                     may_wait ? STREAM_WAIT_MS : (wakes ? IDLE_PAUSE_MS : 0));
-    (void)buf_text(&args, wakes ? ",\"large\":true,\"wakes\":true" : ",\"large\":true");
+    if (wakes)
+        request.flags |= READ_WAKES;
     if (stream->filter.has_prefixes && !stream->filter.has_other_prefixes)
-        (void)buf_text(&args, ",\"folders\":true");
-    (void)buf_text(&args, ",\"filter\":\"");
-    (void)buf_hex(&args, span_of(keys, stream_filter_encode(&stream->filter, keys)));
-    MUST(buf_text(&args, "\"}"));
-    char *text = mem_strdup(buf_str(&args));
-    buf_release(&args);
+        request.flags |= READ_FOLDERS;
+    if (seat != stream->sender && request.from >= stream->all_send_below)
+        request.flags |= READ_WITNESS;
+    witness->question = (struct typed_read){.is_stream = true, .stream = request};
     witness->asked_ms = io_now_ms();
-    return (struct fanout_query){"stream", text, may_wait ? STREAM_WAIT_MS : 0};
+    return (struct fanout_query){"stream", NULL, may_wait ? STREAM_WAIT_MS : 0, &witness->question};
+}
+
+/* False: the sender is in trouble, or has told something else about the next position. */
+static bool may_body_come(const struct stream *stream)
+{
+    const struct seats *seats = seats_of(stream);
+    const uint64_t troubled =
+        stream->fanout.failing | seats_where(seats, link_is_failing) | seats_doubted(seats);
+
+    return !seats_have(troubled, stream->sender) &&
+           stream_tally_from(&stream->tally, stream->sender) == stream->tally.next;
+}
+
+/* All that vouch for the item are asked for it. One of them is honest, so one retry is enough. */
+static void fetch_missing_body(struct stream *stream, uint64_t now_ms)
+{
+    const struct stream_missing missing = stream_tally_missing(&stream->tally);
+
+    if (missing.vouchers == 0)
+        return;
+    const uint64_t due_ms =
+        body_wait_begin(&stream->body_wait, missing.size, now_ms) + seats_of(stream)->distance_ms;
+    if (now_ms < due_ms && may_body_come(stream)) {
+        task_at(stream->owner, due_ms);
+        return;
+    }
+    seats_demote(seats_of(stream), seat_bit(stream->sender));
+    choose_sender(stream, missing.vouchers);
+    stream->all_send_below = stream->tally.next + 1;
+    stream_tally_forget(&stream->tally, missing.vouchers);
+    fanout_call(&stream->fanout, missing.vouchers, now_ms);
+}
+
+/* 2f + 1 seats, among them the sender. */
+static uint64_t usual_seats(const struct stream *stream)
+{
+    const uint64_t usual = seats_usual(seats_of(stream));
+
+    return seats_fill(seats_of(stream), seat_bit(stream->sender), usual, seats_count(usual));
 }
 
 /* A node that is ahead of the others, or names other eras, has nothing to add for the moment. */
@@ -427,9 +483,9 @@ static void widen_if_stuck(struct stream *stream, uint64_t now_ms)
 
 void stream_ask(struct stream *stream, bool is_hurried, uint64_t now_ms)
 {
+    fetch_missing_body(stream, now_ms);
     widen_if_stuck(stream, now_ms);
-    uint64_t asked =
-        now_ms < stream->asks_all_until_ms ? UINT64_MAX : seats_usual(seats_of(stream));
+    uint64_t asked = now_ms < stream->asks_all_until_ms ? UINT64_MAX : usual_seats(stream);
 
     stream->is_hurried = is_hurried;
     for (uint32_t i = 0; i < stream->tally.n; i++) {

@@ -4,6 +4,10 @@
  * It keeps a question waiting at 2f + 1 validators, and at all of them while one is silent or they
  * differ. stream_tally.h decides what is confirmed. A stream never gives up. Its owner is run when
  * there is news, and then calls stream_hear, stream_next until that has no more, and stream_ask.
+ *
+ * One validator, the sender, sends large items whole, and the others send their digests. If the
+ * sender fails to, the others are asked for that item, and one of them takes its place.
+ *
  * All functions need the engine's mutex.
  */
 #ifndef APM2_LIBAPM2_STREAM_H

@@ -15,11 +15,11 @@
 #define STREAM_OVERDUE_MS (STREAM_WAIT_MS + RETRY_SILENCE_MS)
 
 struct stream_witness {
-    uint64_t from; /* of the last question */
+    struct typed_read question; /* the last one */
     uint64_t asked_ms;
     uint64_t ask_ms; /* not again before */
 
-    uint8_t *bytes; /* what `page` borrows from; NULL: it has sent none */
+    struct typed_reply *reply; /* what `page` borrows from; NULL: it has sent none */
     struct wire_stream_page page;
     uint64_t page_from, page_ms;
     bool is_set_aside; /* the page names other eras than the stream's */

@@ -159,8 +159,9 @@ void liar_send(struct net_connection *connection, struct span frame)
 
 static void draw_lies(struct site *site)
 {
-    static const char *const to_clients[] = {"invent", "hide",   "reorder", "details", "past",
-                                             "silent", "refuse", "old",     "all",     "all"};
+    static const char *const to_clients[] = {"invent",   "hide",    "reorder", "details", "past",
+                                             "silent",   "refuse",  "old",     "body",    "digest",
+                                             "withhold", "abridge", "all",     "all",     "all"};
     const char *word = DRAW_FROM(to_clients);
 
     for (size_t i = 0; i < N_ELEMENTS(to_clients) && run.only != NULL; i++)

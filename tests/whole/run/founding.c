@@ -119,6 +119,7 @@ void found_cluster(void)
     run.prunes = run_has("pruning", 2);
     run.has_small_limits = run_has("small limits", 3);
     run.has_liars = run_has("liars", 3);
+    run.has_released_readers = run_has("released readers", 3);
     run.has_lasting_faults = run_has("lasting faults", 4);
     run.state_interval = run_has("states", 2) || run.prunes ? draw_scale(100, 1600) : 250000;
     run.n_users = draw(1, USERS_MAX);

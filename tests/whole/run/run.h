@@ -67,7 +67,7 @@ extern struct run {
     uint64_t rules; /* in force */
     uint32_t state_interval;
     uint64_t far_us; /* the further one-way delay of the first user */
-    bool prunes, has_small_limits, has_liars, has_lab;
+    bool prunes, has_small_limits, has_liars, has_lab, has_released_readers;
     bool has_lasting_faults; /* the faulty validators lie for ever, or else die for good */
     uint64_t pauses_calls_until_us;
 } run;

@@ -140,6 +140,19 @@ static void write_large(struct worker *worker)
     free(value);
 }
 
+void put_large_value(struct worker *worker, const char *name)
+{
+    char *value = mem_printf("%-*s", (int)draw_scale(3500, 24000), unique_name().text);
+    const struct apm2_change put = {.name = name, .value = value, .value_size = strlen(value)};
+    struct apm2_transaction transaction = {
+        .size = sizeof(transaction), .changes = &put, .n_changes = 1};
+    uint64_t revision = 0;
+    const bool is_ok = send_change(worker, &transaction, &revision);
+
+    check_write(worker, value, is_ok, revision);
+    free(value);
+}
+
 /* Many calls at once from an event loop, so that the library merges them. */
 void step_write_burst(struct worker *worker)
 {

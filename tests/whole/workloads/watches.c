@@ -202,6 +202,25 @@ void step_follow_watch(struct worker *worker)
     apm2_watch_close(&companion.watch);
 }
 
+/* Writes, gets and watches values that only one validator sends. */
+void step_large_values(struct worker *worker)
+{
+    const struct phrase name = draw_object();
+    struct watcher watcher = {.worker = worker,
+                              .past = &history.of[KERNEL],
+                              .options = {.size = sizeof(watcher.options), .resource = name.text},
+                              .present.of = {OF_OBJECT, KERNEL, name.text, false}};
+
+    begin_at(&watcher, watcher.past->n_records);
+    open_watch(&watcher, phrase("%" PRIu64, watcher.seq + 1).text);
+    for (uint32_t n = draw(1, 3); n > 0; n--) {
+        put_large_value(worker, name.text);
+        (void)read_object(worker, name.text);
+    }
+    (void)follow(&watcher);
+    apm2_watch_close(&watcher.watch);
+}
+
 /* With only two nodes in reach, a stream waits at pruned records, and so does a watch of new ones.
  */
 void step_watch_old_and_new(struct worker *worker)

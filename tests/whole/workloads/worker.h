@@ -75,6 +75,8 @@ uint64_t draw_seq(const struct worker *worker);
 
 /* These have their answers checked. The first returns the revision, or 0. */
 uint64_t read_object(struct worker *worker, const char *name);
+/* Puts a value that witnesses replace by its digest, or one just below that size. */
+void put_large_value(struct worker *worker, const char *name);
 void prove_object(struct worker *worker, const char *name);
 /* `name` is that of a shipped definition. */
 bool register_type(struct worker *worker, const char *name, const char *prefix,
@@ -96,6 +98,7 @@ void check_write(const struct worker *worker, const char *value, bool is_ok, uin
     X(read_ledger, 1, 1)                                                                           \
     X(prove, 1, 2)                                                                                 \
     X(follow_watch, 1, 4)                                                                          \
+    X(large_values, 3, 2)                                                                          \
     X(watch_old_and_new, 1, 1)                                                                     \
     X(work_item, 3, 1)                                                                             \
     X(approval, 3, 1)                                                                              \

@@ -4,7 +4,7 @@
 #include "common/platform/os/log.h"
 #include "common/pure/object/object_fact.h"
 #include "services/libapm2/base/failure.h"
-#include "services/libapm2/confirm/read_rules.h"
+#include "services/libapm2/confirm/agreed_answer.h"
 #include "tests/support/unit.h"
 
 /* One object for each letter, with the value "value". It borrows from static memory. */
@@ -52,15 +52,14 @@ START_TEST(every_list_ends)
 }
 END_TEST
 
-static struct answer_digest testimony_at(enum page_form form, uint64_t revision)
+static struct answer_digest testimony_at(enum answer_form form, uint64_t revision)
 {
     struct wire_page page = page_of("", 0);
-    uint8_t bytes[KIB];
 
     page.n_records = revision;
-    const struct statement statement = {
-        "OK", "{}", span_of(bytes, wire_encode(WIRE_page, &page, bytes, sizeof(bytes)))};
-    return answer_digest_of(&(struct read_context){.wants_page = true, .form = form}, &statement);
+    const struct statement statement = {"OK", NULL,
+                                        &(struct typed_reply){REPLY_PAGE, .page = page}};
+    return answer_digest_of(&(struct read_context){.form = form}, &statement);
 }
 
 START_TEST(the_revision_of_a_list_is_a_fact)
@@ -77,6 +76,40 @@ START_TEST(the_revision_of_a_list_is_a_fact)
 }
 END_TEST
 
+START_TEST(a_liar_cannot_move_the_position_of_a_list)
+{
+    const uint64_t lie = _i == 0 ? 0 : 9999;
+    const struct typed_reply replies[] = {{REPLY_POSITION, .position = {0, lie, lie}},
+                                          {REPLY_POSITION, .position = {0, 10, 500}},
+                                          {REPLY_POSITION, .position = {0, 11, 501}}};
+    struct agreeing agreeing = {.n = 3, .n_needed = 2};
+
+    for (size_t i = 0; i < N_ELEMENTS(replies); i++)
+        agreeing.statements[i] = (struct statement){"OK", NULL, &replies[i]};
+    const struct agreed_answer agreed =
+        agreed_answer_of(&(struct read_context){.form = POSITION_OF_ROWS}, &agreeing);
+    ck_assert_uint_eq(agreed.position.at_height, _i == 0 ? 10 : 11);
+    ck_assert_uint_eq(agreed.position.time_ms, _i == 0 ? 500 : 501);
+}
+END_TEST
+
+START_TEST(a_reply_of_another_kind_agrees_with_no_true_one)
+{
+    const struct read_context context = {.form = _i == 0 ? PAGE_OF_OBJECTS : POSITION_OF_OBJECTS};
+    const struct typed_reply page = {.kind = REPLY_PAGE}, position = {.kind = REPLY_POSITION},
+                             stream = {.kind = REPLY_STREAM};
+    const struct typed_reply *replies[] = {&page, &position, &stream, NULL};
+    const struct answer_digest right =
+        answer_digest_of(&context, &(struct statement){"OK", NULL, replies[_i]});
+
+    for (int i = 0; i < 4; i++) {
+        const struct answer_digest told =
+            answer_digest_of(&context, &(struct statement){"OK", NULL, replies[i]});
+        ck_assert(hash_eq(&told.fact, &right.fact) == (i == _i));
+    }
+}
+END_TEST
+
 START_TEST(a_refusal_is_never_a_failed_compare)
 {
     struct apm2_error_detail why;
@@ -89,5 +122,7 @@ END_TEST
 UNIT_MAIN("object_pages", NULL, NULL, {
     tcase_add_loop_test(tc, every_list_ends, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, the_revision_of_a_list_is_a_fact);
+    tcase_add_loop_test(tc, a_liar_cannot_move_the_position_of_a_list, 0, 2);
+    tcase_add_loop_test(tc, a_reply_of_another_kind_agrees_with_no_true_one, 0, 2);
     tcase_add_test(tc, a_refusal_is_never_a_failed_compare);
 })

@@ -2,10 +2,11 @@
  */
 #include "common/pure/stream/stream_tally.h"
 
+#include "common/pure/stream/stream_digest.h"
 #include "tests/support/unit.h"
 
 #define N_POSITIONS 400u
-#define ITEM_BYTES 16u
+#define ITEM_BYTES 64u
 
 enum lie { HONEST, INVENTS, HIDES, REORDERS, ALTERS, STANDS_STILL, RUNS_AHEAD, N_LIES };
 
@@ -18,6 +19,7 @@ struct page {
 static struct stream_tally tally;
 static struct page pages[VALIDATORS_MAX];
 static uint64_t random_state;
+static uint64_t witnesses; /* these seats send digests */
 
 static uint32_t draw(uint32_t n)
 {
@@ -46,6 +48,10 @@ static void add(struct page *page, uint64_t position, uint64_t content)
     uint32_t i = page->wire.items.n++;
 
     page->items[i] = encode(page->bytes[i], position, content);
+    if ((witnesses >> (page - pages) & 1) != 0) {
+        const struct wire_stream_digest digest = stream_digest_of(position, page->items[i]);
+        page->items[i].size = wire_encode(WIRE_stream_digest, &digest, page->bytes[i], ITEM_BYTES);
+    }
 }
 
 static struct page *begin_page(uint32_t seat, uint64_t end)
@@ -104,14 +110,65 @@ START_TEST(f_liars_change_nothing_and_hold_up_nothing)
         /* The first f lie, and answer more often. The last f are down. */
         uint32_t seat = draw(3) == 0 ? draw(f) : draw(n - f);
         ck_assert_uint_lt(step, 100000);
+        witnesses = _i >= 6 * N_LIES ? draw(1u << n) : 0;
         if (!stream_tally_is_waiting(&tally, seat))
             answer(seat, seat < f ? lie : HONEST);
+        witnesses = 0;
         expect_items(&expected);
+        stream_tally_forget(&tally, stream_tally_missing(&tally).vouchers);
         named |= tally.contradictors;
         tally.contradictors = 0;
     }
     ck_assert_uint_eq(named >> f, 0);
     ck_assert((named != 0) == (lie != HONEST && lie != STANDS_STILL));
+}
+END_TEST
+
+static void tell(uint32_t seat, uint64_t content, bool is_witness)
+{
+    witnesses = is_witness ? UINT64_MAX : 0;
+    add(begin_page(seat, 1), 0, content);
+    witnesses = 0;
+    ck_assert(stream_page_has_digests(&pages[seat].wire) == is_witness);
+    stream_tally_hear(&tally, seat, 0, &pages[seat].wire);
+}
+
+START_TEST(a_digest_confirms_a_body_and_a_false_one_delays_nothing)
+{
+    uint64_t expected = 0;
+
+    stream_tally_begin(&tally, 4, 2, 0);
+    tell(0, 9, true);
+    tell(1, 0, false);
+    expect_items(&expected);
+    ck_assert_uint_eq(expected, 0);
+    ck_assert_uint_eq(stream_tally_missing(&tally).vouchers, 0);
+    tell(2, 0, true);
+    expect_items(&expected);
+    ck_assert_uint_eq(expected, 1);
+    ck_assert_uint_eq(tally.contradictors, 1);
+}
+END_TEST
+
+START_TEST(a_false_or_absent_body_is_asked_for_again)
+{
+    const bool has_lied = _i == 1;
+    uint64_t expected = 0;
+
+    stream_tally_begin(&tally, 4, 2, 0);
+    if (has_lied)
+        tell(0, 9, false);
+    tell(1, 0, true);
+    tell(2, 0, true);
+    expect_items(&expected);
+    ck_assert_uint_eq(expected, 0);
+    ck_assert_uint_eq(stream_tally_missing(&tally).vouchers, 6);
+    stream_tally_forget(&tally, 6);
+    tell(1, 0, false);
+    tell(2, 0, false);
+    expect_items(&expected);
+    ck_assert_uint_eq(expected, 1);
+    ck_assert_uint_eq(tally.contradictors, has_lied);
 }
 END_TEST
 
@@ -168,7 +225,9 @@ START_TEST(unsound_pages_are_known)
 END_TEST
 
 UNIT_MAIN("stream_tally", NULL, NULL, {
-    tcase_add_loop_test(tc, f_liars_change_nothing_and_hold_up_nothing, 0, 6 * N_LIES);
+    tcase_add_loop_test(tc, f_liars_change_nothing_and_hold_up_nothing, 0, 12 * N_LIES);
+    tcase_add_test(tc, a_digest_confirms_a_body_and_a_false_one_delays_nothing);
+    tcase_add_loop_test(tc, a_false_or_absent_body_is_asked_for_again, 0, 2);
     tcase_add_test(tc, one_validator_confirms_nothing);
     tcase_add_test(tc, a_page_that_leaves_a_gap_is_ignored);
     tcase_add_test(tc, unsound_pages_are_known);

@@ -4,6 +4,7 @@
  */
 #include "services/consensus/authority/object_query.h"
 
+#include "common/platform/json/read_json.h"
 #include "common/pure/stream/stream_objects.h"
 #include "services/consensus/authority/row_walk.h"
 #include "services/consensus/reads/object_page.h"
@@ -140,6 +141,19 @@ static void follow_block(const struct world *world, const struct wire_header *he
 
 /* ---- lists ---- */
 
+static const char *read_selection(const char *args, struct object_question *ret_question)
+{
+    json_t *json = json_loads(args, 0, NULL);
+    struct wire_page_request request;
+
+    ck_assert_int_eq(json_object_set_new(json, "table", json_string("objects")), 0);
+    const char *flaw = read_json_parse_page(json, &request);
+    if (flaw == NULL)
+        flaw = object_question_read(&request, ret_question);
+    json_decref(json);
+    return flaw;
+}
+
 static struct wire_page ask(const struct world *world, const char *args, uint64_t height,
                             uint64_t n_records)
 {
@@ -147,7 +161,7 @@ static struct wire_page ask(const struct world *world, const char *args, uint64_
         .space = text("kernel"), .height = height, .n_records = n_records};
     struct object_question question;
 
-    ck_assert_ptr_null(object_question_read(text(args), &question));
+    ck_assert_ptr_null(read_selection(args, &question));
     ck_assert(authority_remembers_objects(world->authority, &place, world->height));
     return object_page_fill(world->authority, &question, &place, &room);
 }
@@ -332,8 +346,7 @@ START_TEST(a_bad_selection_is_not_taken_for_all_objects)
     struct object_question question;
 
     for (size_t i = 0; i < N_ELEMENTS(bad_questions); i++)
-        ck_assert_msg(object_question_read(text(bad_questions[i]), &question) != NULL, "%s",
-                      bad_questions[i]);
+        ck_assert_msg(read_selection(bad_questions[i], &question) != NULL, "%s", bad_questions[i]);
 }
 END_TEST
 

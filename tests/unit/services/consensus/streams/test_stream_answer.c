@@ -1,6 +1,7 @@
 /* stream_question, shelf, stream_answer: from a question and executed blocks to a page. */
 #include "services/consensus/streams/stream_answer.h"
 
+#include "common/platform/json/read_json.h"
 #include "services/consensus/streams/shelf.h"
 #include "tests/support/lease_rig.h"
 
@@ -90,6 +91,18 @@ START_TEST(the_shelf_is_bounded)
 }
 END_TEST
 
+static const char *read_question(const char *args, struct stream_question *ret_question)
+{
+    const struct wire_message message = {WIRE_read,
+                                         .read = {.verb = text("stream"), .args = text(args)}};
+    struct read_request request;
+
+    ck_assert(read_request_of(&message, &request));
+    const char *flaw = stream_question_read(&request, ret_question);
+    query_args_release(&request.args);
+    return flaw;
+}
+
 static struct stream_question question_with(uint32_t key)
 {
     struct stream_question question;
@@ -97,7 +110,7 @@ static struct stream_question question_with(uint32_t key)
 
     (void)snprintf(args, sizeof(args), "{\"kind\":\"records\",\"from\":0,\"filter\":\"%08x\"}",
                    key);
-    ck_assert_ptr_null(stream_question_read(text(args), &question));
+    ck_assert_ptr_null(read_question(args, &question));
     return question;
 }
 
@@ -138,10 +151,35 @@ START_TEST(a_full_page_ends_after_its_last_item)
     ck_assert_uint_lt(answer.page.end, 3000);
     ck_assert_uint_eq(answer.page.end, 7 + answer.n_items);
     buf_init(&body, JSON_BYTES_MAX);
-    stream_answer_print(&answer, &body);
+    const struct wire_stream_page page = stream_answer_page(&answer);
+    read_json_print_stream_page(&page, &body);
     ck_assert_uint_gt(body.size, 2 * STREAM_PAGE_BYTES);
     buf_release(&body);
     stream_answer_release(&answer);
+}
+END_TEST
+
+START_TEST(a_witness_sends_digests_of_the_same_page)
+{
+    static const uint8_t event[100 * KIB];
+    const struct stream_entry small = {.record.event = {event, 100}},
+                              large = {.record.event = {event, sizeof(event)}};
+    const struct stream_entry entries[] = {small, large, large, large, small};
+    const struct stream_segment segment = {.n = N_ELEMENTS(entries), .entries = entries};
+    struct stream_answer answers[2];
+
+    for (int i = 0; i < 2; i++) {
+        const struct stream_question question = {
+            .kind = STREAM_RECORDS, .takes_large = true, .is_witness = i == 1};
+        stream_answer_init(&answers[i], 0);
+        stream_answer_add(&answers[i], &question, &segment);
+        ck_assert_uint_eq(answers[i].n_items, 4);
+    }
+    ck_assert_uint_gt(answers[0].items.size, 3 * sizeof(event));
+    ck_assert_uint_lt(answers[1].items.size, KIB);
+    ck_assert_mem_eq(answers[0].items.data, answers[1].items.data, 100);
+    stream_answer_release(&answers[0]);
+    stream_answer_release(&answers[1]);
 }
 END_TEST
 
@@ -162,7 +200,7 @@ START_TEST(a_bad_question_names_its_flaw)
     struct stream_question question;
 
     for (size_t i = 0; i < N_ELEMENTS(rows); i++) {
-        const char *flaw = stream_question_read(text(rows[i][0]), &question);
+        const char *flaw = read_question(rows[i][0], &question);
         ck_assert_msg(flaw != NULL && strncmp(flaw, rows[i][1], strlen(rows[i][1])) == 0, "%s",
                       rows[i][0]);
     }
@@ -174,5 +212,6 @@ UNIT_MAIN("stream_answer", NULL, teardown, {
     tcase_add_test(tc, the_shelf_is_bounded);
     tcase_add_test(tc, a_filter_selects_by_name_prefix_or_type);
     tcase_add_test(tc, a_full_page_ends_after_its_last_item);
+    tcase_add_test(tc, a_witness_sends_digests_of_the_same_page);
     tcase_add_test(tc, a_bad_question_names_its_flaw);
 })

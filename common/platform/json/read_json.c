@@ -1,0 +1,259 @@
+#include "common/platform/json/read_json.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/json_read.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+
+#define PAGE_OPENING "{\"page\":\""
+
+/* READ_BY_NAME and READ_AT_HEIGHT show in the presence of their members. */
+static const struct {
+    enum read_flag flag;
+    const char *name;
+} flag_names[] = {
+    {READ_TYPED_REPLY, "typed"}, {READ_LARGE, "large"}, {READ_WITNESS, "witness"},
+    {READ_STALE, "stale"},       {READ_NOW, "now"},     {READ_KEYS_ONLY, "keys_only"},
+    {READ_FOLDERS, "folders"},   {READ_WAKES, "wakes"},
+};
+
+/* ---- printing requests ---- */
+
+static void print_text(struct buf *args, const char *name, struct span text)
+{
+    (void)buf_printf(args, ",\"%s\":", name);
+    (void)buf_json_string(args, text);
+}
+
+static void print_text_if_given(struct buf *args, const char *name, struct span text)
+{
+    if (text.size > 0)
+        print_text(args, name, text);
+}
+
+static void print_number(struct buf *args, const char *name, uint64_t number)
+{
+    (void)buf_printf(args, ",\"%s\":%llu", name,
+                     (unsigned long long)(number < INT64_MAX ? number : INT64_MAX));
+}
+
+static void print_opening(struct buf *args, struct span space, uint64_t flags)
+{
+    (void)buf_text(args, "{\"namespace\":");
+    (void)buf_json_string(args, space);
+    for (size_t i = 0; i < N_ELEMENTS(flag_names); i++)
+        if ((flags & flag_names[i].flag) != 0)
+            (void)buf_printf(args, ",\"%s\":true", flag_names[i].name);
+}
+
+static const char *name_member(const struct wire_page_request *request)
+{
+    return page_request_is_of_objects(request) ? "name" : "resource";
+}
+
+static void print_page(const struct wire_page_request *request, struct buf *args)
+{
+    print_opening(args, request->space, request->flags);
+    print_text(args, "table", request->table);
+    if ((request->flags & READ_BY_NAME) != 0)
+        print_text(args, name_member(request), request->name);
+    else
+        print_text_if_given(args, "prefix", request->prefix);
+    if ((request->flags & READ_AT_HEIGHT) != 0)
+        print_number(args, "at_height", request->at_height);
+    if (!page_request_is_of_objects(request)) {
+        print_number(args, "time_ms", request->time_ms);
+        print_number(args, "cursor", request->cursor);
+        return;
+    }
+    print_text_if_given(args, "from", request->from);
+    print_text_if_given(args, "to", request->to);
+    print_text_if_given(args, "after", request->after);
+    print_text_if_given(args, "lease", request->lease);
+    print_number(args, "limit", request->limit);
+}
+
+static void print_stream(const struct wire_stream_request *request, struct buf *args)
+{
+    print_opening(args, request->space, request->flags);
+    print_text(args, "kind", log_text(stream_kind_name((enum stream_kind)request->kind)));
+    print_number(args, "from", request->from);
+    print_number(args, "id", request->id);
+    print_number(args, "wait_ms", request->wait_ms);
+    (void)buf_text(args, ",\"filter\":\"");
+    (void)buf_hex(args, request->filter);
+    (void)buf_char(args, '"');
+}
+
+const char *read_json_verb(const struct typed_read *read)
+{
+    return read->is_stream ? "stream" : "page";
+}
+
+void read_json_print_args(const struct typed_read *read, struct buf *ret_args)
+{
+    if (read->is_stream)
+        print_stream(&read->stream, ret_args);
+    else
+        print_page(&read->page, ret_args);
+    (void)buf_char(ret_args, '}');
+}
+
+/* ---- parsing requests ---- */
+
+/* An absent member leaves the default in place. False: the member has another type. */
+static bool parse_text(const json_t *args, const char *name, struct span *text)
+{
+    const json_t *value = json_object_get(args, name);
+
+    if (json_is_string(value))
+        *text = span_of(json_string_value(value), json_string_length(value));
+    return value == NULL || json_is_string(value);
+}
+
+static bool parse_number(const json_t *args, const char *name, uint64_t *number)
+{
+    return json_object_get(args, name) == NULL || json_field_u64(args, name, INT64_MAX, number);
+}
+
+static uint64_t parse_flags(const json_t *args)
+{
+    uint64_t flags = 0;
+
+    for (size_t i = 0; i < N_ELEMENTS(flag_names); i++)
+        if (json_flag(args, flag_names[i].name))
+            flags |= flag_names[i].flag;
+    return flags;
+}
+
+static const char *parse_objects(const json_t *args, struct wire_page_request *request)
+{
+    if (!parse_text(args, "from", &request->from) || !parse_text(args, "to", &request->to) ||
+        !parse_text(args, "after", &request->after) || !parse_text(args, "lease", &request->lease))
+        return "from, to, after and lease: must be texts";
+    return parse_number(args, "limit", &request->limit) ? NULL : "limit: must be a number of rows";
+}
+
+const char *read_json_parse_page(const json_t *args, struct wire_page_request *ret_request)
+{
+    struct wire_page_request request = {.flags = parse_flags(args) & READ_PAGE_FLAGS,
+                                        .space = log_text(NAMESPACE_KERNEL),
+                                        .limit = INT64_MAX};
+
+    if (!json_is_object(args))
+        return "the arguments must be a JSON object, without NUL in any text";
+    if (!parse_text(args, "namespace", &request.space) ||
+        !parse_text(args, "table", &request.table) ||
+        !parse_text(args, name_member(&request), &request.name) ||
+        !parse_text(args, "prefix", &request.prefix))
+        return "namespace, table, name, resource and prefix: must be texts";
+    if (json_object_get(args, name_member(&request)) != NULL)
+        request.flags |= READ_BY_NAME;
+    if (json_object_get(args, "at_height") != NULL)
+        request.flags |= READ_AT_HEIGHT;
+    /* Released nodes take any other value of these for 0. */
+    (void)parse_number(args, "at_height", &request.at_height);
+    (void)parse_number(args, "time_ms", &request.time_ms);
+    (void)parse_number(args, "cursor", &request.cursor);
+    const char *flaw = page_request_is_of_objects(&request) ? parse_objects(args, &request) : NULL;
+    if (flaw == NULL)
+        *ret_request = request;
+    return flaw;
+}
+
+const char *read_json_parse_stream(const json_t *args,
+                                   uint8_t filter[STREAM_KEYS_MAX * STREAM_KEY_BYTES],
+                                   struct wire_stream_request *ret_request)
+{
+    const json_t *hex = json_object_get(args, "filter");
+    struct wire_stream_request request = {.flags = parse_flags(args) & READ_STREAM_FLAGS,
+                                          .space = log_text(NAMESPACE_KERNEL),
+                                          .filter = span_of(filter, json_string_length(hex) / 2)};
+
+    if (!json_is_object(args))
+        return "the arguments must be a small JSON object";
+    if (!parse_text(args, "namespace", &request.space))
+        return "namespace: must be a text";
+    while (request.kind < STREAM_KINDS &&
+           strcmp(json_text(args, "kind"), stream_kind_name((enum stream_kind)request.kind)) != 0)
+        request.kind++;
+    if (!json_field_u64(args, "from", INT64_MAX, &request.from))
+        return "from: must be a record's number";
+    if (!parse_number(args, "wait_ms", &request.wait_ms) || !parse_number(args, "id", &request.id))
+        return "wait_ms and id: must be numbers";
+    if (hex != NULL && (request.filter.size > STREAM_KEYS_MAX * STREAM_KEY_BYTES ||
+                        !json_hex(hex, request.filter.size, filter)))
+        return "filter: must be at most 400 keys of 8 hex digits each";
+    *ret_request = request;
+    return NULL;
+}
+
+/* ---- replies ---- */
+
+void read_json_print_position(const struct wire_position_reply *position, struct buf *ret_body)
+{
+    (void)buf_printf(ret_body, "{\"at_height\":%llu,\"time_ms\":%llu}",
+                     (unsigned long long)position->at_height,
+                     (unsigned long long)position->time_ms);
+}
+
+void read_json_print_stream_page(const struct wire_stream_page *page, struct buf *ret_body)
+{
+    const size_t capacity = wire_encoded_max(WIRE_stream_page, page);
+    uint8_t *bytes = mem_resize(NULL, capacity);
+    const size_t size = wire_encode(WIRE_stream_page, page, bytes, capacity);
+
+    (void)buf_text(ret_body, PAGE_OPENING);
+    (void)buf_hex(ret_body, span_of(bytes, size));
+    (void)buf_text(ret_body, "\"}");
+    MUST(size > 0 && !ret_body->overflow);
+    free(bytes);
+}
+
+static struct typed_reply *parse_position(struct span answer)
+{
+    struct typed_reply reply = {.kind = REPLY_POSITION};
+    struct error_detail detail;
+    json_t *json = NULL;
+    const bool is_good = answer.size <= KIB && json_read(answer, &json, &detail) == APM_OK &&
+                         json_field_u64(json, "at_height", INT64_MAX, &reply.position.at_height) &&
+                         json_field_u64(json, "time_ms", INT64_MAX, &reply.position.time_ms);
+
+    json_decref(json);
+    return is_good ? typed_reply_copy(&reply, mem_new(1, sizeof(reply))) : NULL;
+}
+
+/* Pages are large and many, and a JSON parser would cost more than all else that is done to them.
+ */
+static struct typed_reply *parse_stream_page(struct span answer)
+{
+    const size_t start = strlen(PAGE_OPENING);
+
+    if (answer.size < start || memcmp(answer.data, PAGE_OPENING, start) != 0)
+        return NULL;
+    char *hex = mem_new(1, answer.size - start + 1);
+    memcpy(hex, answer.data + start, answer.size - start);
+    const size_t n_digits = strcspn(hex, "\"");
+    struct typed_reply *reply = mem_resize(NULL, sizeof(*reply) + n_digits / 2);
+
+    hex[n_digits] = 0;
+    *reply = (struct typed_reply){.kind = REPLY_STREAM};
+    if (!hex_decode(hex, n_digits / 2, reply + 1) ||
+        wire_decode_as(WIRE_stream_page, span_of(reply + 1, n_digits / 2), &reply->stream) !=
+            WIRE_OK) {
+        free(reply);
+        reply = NULL;
+    }
+    free(hex);
+    return reply;
+}
+
+/* The page of a list is a typed message in all versions. */
+struct typed_reply *read_json_parse_reply(const struct typed_read *read, struct span answer)
+{
+    return read->is_stream ? parse_stream_page(answer) : parse_position(answer);
+}

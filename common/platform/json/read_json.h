@@ -1,0 +1,38 @@
+/*
+ * read_json - the requests and replies of common/pure/read/typed_read.h as JSON, which is their
+ * form for nodes and clients up to 0.3.0.
+ *
+ * The arguments of the queries "page" and "stream" are named like the fields of the typed requests,
+ * except for "namespace", and for "resource" as the name of a row. Each flag is a boolean member.
+ * This file only translates: the node checks the values in the same way for both forms.
+ */
+#ifndef APM2_READ_JSON_H
+#define APM2_READ_JSON_H
+
+#include <jansson.h>
+
+#include "common/platform/os/buf.h"
+#include "common/pure/read/typed_read.h"
+#include "common/pure/stream/stream_entry.h"
+
+/* ---- for clients ---- */
+
+const char *read_json_verb(const struct typed_read *read);
+void read_json_print_args(const struct typed_read *read, struct buf *ret_args);
+/* A node's answer to that query. Free the result with free(). NULL: it is malformed. */
+struct typed_reply *read_json_parse_reply(const struct typed_read *read, struct span answer);
+
+/* ---- for nodes ---- */
+
+/* These return what is wrong with the arguments. NULL: nothing, and `ret_request` is set. It
+ * borrows from the arguments, and from `filter`. */
+const char *read_json_parse_page(const json_t *args, struct wire_page_request *ret_request);
+const char *read_json_parse_stream(const json_t *args,
+                                   uint8_t filter[STREAM_KEYS_MAX * STREAM_KEY_BYTES],
+                                   struct wire_stream_request *ret_request);
+
+void read_json_print_position(const struct wire_position_reply *position, struct buf *ret_body);
+/* {"page":"<hex>"}. The body has room for LARGE_JSON_BYTES_MAX. */
+void read_json_print_stream_page(const struct wire_stream_page *page, struct buf *ret_body);
+
+#endif

@@ -1,0 +1,15 @@
+/*
+ * read_reply - sends a page or a position in the form that its reader knows.
+ */
+#ifndef APM2_READ_REPLY_H
+#define APM2_READ_REPLY_H
+
+#include "common/pure/read/typed_read.h"
+#include "services/consensus/clients/clients.h"
+
+/* The reply gets the number of the client's request. Without `is_typed`, it has the form of 0.3.0.
+ */
+void read_reply_send(struct clients *clients, const struct client_ref *client,
+                     const struct typed_reply *reply, bool is_typed);
+
+#endif
