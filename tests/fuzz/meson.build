@@ -5,6 +5,7 @@ fuzz_targets = [
     'fuzz_definition.c', 'fuzz_object.c', 'fuzz_stream.c', 'fuzz_report.c']],
   [core_dep, ['fuzz_safety.c', 'fuzz_intent.c']],
   [gateway_dep, ['fuzz_etcd.c']],
+  [node_dep, ['fuzz_read.c']],
   [replica_dep, ['fuzz_state.c']],
   [platform_dep, ['fuzz_event_json.c', 'fuzz_card.c', 'fuzz_genesis.c', 'fuzz_slot_file.c',
     'fuzz_key_file.c', 'fuzz_proof.c', 'fuzz_settings.c', 'fuzz_text.c']],

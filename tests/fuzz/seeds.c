@@ -181,7 +181,38 @@ static void stream_seeds(const char *directory)
 
     put(&(struct out){directory, "stream"}, "page",
         span_of(bytes, wire_encode(WIRE_stream_page, &page, bytes, sizeof(bytes))));
+    const struct span digest =
+        span_of(item, wire_encode(WIRE_stream_digest, &(struct wire_stream_digest){.position = 7},
+                                  item, sizeof(item)));
+    const struct wire_stream_page of_witness = {.end = 9, .items = {.n = 1, .items = &digest}};
+    put(&(struct out){directory, "stream"}, "witness",
+        span_of(bytes, wire_encode(WIRE_stream_page, &of_witness, bytes, sizeof(bytes))));
     put(&(struct out){directory, "stream"}, "cursor", text_of("1-42-0-0123abcd"));
+}
+
+static void read_seeds(const char *directory)
+{
+    const struct out out = {directory, "read"};
+    const struct span space = text_of("kernel"), item = text_of("item");
+    const struct wire_message messages[] = {
+        {WIRE_page_request,
+         .page_request = {.space = space, .table = text_of("objects"), .prefix = text_of("a/")}},
+        {WIRE_stream_request, .stream_request = {.space = space, .filter = text_of("abcd")}},
+        {WIRE_page_reply, .page_reply = {.n_rows = 1, .facts = item}},
+        {WIRE_stream_reply, .stream_reply = {.items = {.n = 1, .items = &item}}},
+    };
+    uint8_t bytes[KIB];
+
+    for (size_t i = 0; i < N_ELEMENTS(messages); i++)
+        put(&out, wire_name(messages[i].id),
+            span_of(bytes,
+                    wire_encode(messages[i].id, &messages[i].page_request, bytes, sizeof(bytes))));
+    put(&out, "rows",
+        text_of("{\"table\":\"leases\",\"resource\":\"a\",\"at_height\":1,\"time_ms\":2}"));
+    put(&out, "objects",
+        text_of("{\"table\":\"objects\",\"from\":\"a\",\"after\":\"b\",\"limit\":1}"));
+    put(&out, "stream", text_of("{\"kind\":\"records\",\"from\":0,\"filter\":\"01020304\"}"));
+    put(&out, "hex", text_of("{\"page\":\"98cd02300000000000c40090\"}"));
 }
 
 static void object_seeds(const char *directory)
@@ -489,6 +520,7 @@ int main(int argc, char **argv)
     payload_seeds(argv[1]);
     outcomes_seeds(argv[1]);
     stream_seeds(argv[1]);
+    read_seeds(argv[1]);
     object_seeds(argv[1]);
     safety_seeds(argv[1]);
     intent_seeds(argv[1]);
