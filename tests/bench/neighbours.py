@@ -1,19 +1,23 @@
 """scripts/bench --neighbours: a quiet tenant beside each of the costliest loads of a greedy one.
 
-    neighbours.py APM2 CLUSTER SECONDS
+    neighbours.py APM2 CLUSTER SECONDS LOAD...
 
-The quiet tenant holds a lease with a ttl of 10 s, and in turn puts, gets and lists. The greedy one
-keeps bundles of the highest legal cost under way. Its key has the capabilities of
-tests/support/crowded_key.h, with full shares. Exits 1 if a lease is lost, a call of the quiet
-tenant fails, or a validator restarts.
+The quiet tenant holds a lease with a ttl of 10 s, and in turn puts, gets and lists. A third tenant,
+in its own namespace, writes values of 100 KB and 1 MiB. The greedy one keeps bundles of the highest
+legal cost under way, with the capabilities of tests/support/crowded_key.h and full shares. In the
+load "queue" it has an ordinary key and thousands of small bundles, each priced like a whole block.
+
+Exits 1 if a lease is lost, a call of the other tenants fails, or a validator restarts.
 """
 
 import json
+import os
 import subprocess
 import sys
-import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import NamedTuple
 
 import apm2
 
@@ -23,6 +27,16 @@ PREFIX = "p" * 240
 RIGHTS = ["capability/*", "lease/*", "object/*", "schema/*"]
 RIGHTS += [f"zzzzzzzzzz/a{i:02}" for i in range(28)]
 N_QUIET_OBJECTS = 2400
+LARGE_SIZES = (100_000, 1 << 20)
+LARGE_TIMEOUT_S = 10  # shorter than a load, so that a write which starves fails
+
+
+class Load(NamedTuple):
+    title: str
+    signer: str
+    events: list[str]
+    bundle: int  # events
+    window: int = 8  # bundles under way, in each of two processes
 
 
 def command(*words, stdin="", check=True):
@@ -76,11 +90,15 @@ def crowd_the_key(greedy):
 
 
 def set_up():
-    """Returns {title: (signer, events, how many make a bundle)}. The first is the plain load."""
+    """Returns the loads by their names."""
     greedy = new_key("greedy")
     crowd_the_key(greedy)
     for name in ("quiet", "plain"):
         submit(None, [grant(name, new_key(name), resource_prefix=f"{name}/")])
+    approvers = [CLUSTER / f"t0/t0-{i}.pem" for i in (1, 2, 3)]
+    command("namespace", "create", "large", "--wait", "--approve-with", *approvers)
+    grantee = ["--grantee", new_key("large"), "--namespace=large"]
+    command("capability", "grant", "large", "--right=object/*", *grantee)
     rows = range(0, N_QUIET_OBJECTS, 16)
     submit("quiet", [puts(f"quiet/{row + i}" for i in range(16)) for row in rows])
     payload = {"type": "object", "additionalProperties": {"items": {"enum": list(range(2000))}}}
@@ -92,13 +110,19 @@ def set_up():
         return [event("LeaseIssued", resource=f"{prefix}{i}", holder="h", ttl_ms=1) for i in n]
 
     dense = event("t.Put", resource=PREFIX + "t", data={"a": [i * 7 % 2000 for i in range(4090)]})
+    regrant = grant("g", greedy, RIGHTS, resource_prefix=PREFIX)
+    sixteen = puts(f"{PREFIX}o{i}" for i in range(16))
+    value = puts([PREFIX + "v"], "00" * 32768)
+    empty_range = {"name": "plain/none/", "to": "plain/none0", "delete": 1, "count": 11_950}
+    sweep = event("ObjectsTransacted", changes=[empty_range])
     return {
-        "plain leases": ("plain", leases("plain/", range(100_000)), 1000),
-        "grants": ("greedy", [grant("g", greedy, RIGHTS, resource_prefix=PREFIX)] * 20_000, 1000),
-        "leases": ("greedy", leases(PREFIX, range(50_000)), 1000),
-        "16 puts an event": ("greedy", [puts(f"{PREFIX}o{i}" for i in range(16))] * 3000, 200),
-        "steps of 4,096 values": ("greedy", [dense] * 1000, 80),
-        "values of 32 KiB": ("greedy", [puts([PREFIX + "v"], "00" * 32768)] * 900, 30),
+        "plain": Load("plain leases", "plain", leases("plain/", range(100_000)), 1000),
+        "grants": Load("grants", "greedy", [regrant] * 20_000, 1000),
+        "leases": Load("leases", "greedy", leases(PREFIX, range(50_000)), 1000),
+        "puts": Load("16 puts an event", "greedy", [sixteen] * 3000, 200),
+        "steps": Load("steps of 4,096 values", "greedy", [dense] * 1000, 80),
+        "values": Load("values of 32 KiB", "greedy", [value] * 900, 30),
+        "queue": Load("4,000 queued bundles", "plain", [sweep] * 6000, 2, window=2000),
     }
 
 
@@ -126,43 +150,62 @@ def be_quiet(end_s):
         jobs += [(lambda: objects.put("quiet/0", "v"), waits, 0.02)] * 2
         jobs += [(lambda: objects.get("quiet/0"), waits, 0.02)] * 2
         with session.lease("quiet/lease") as lease:
-            run_threads([threading.Thread(target=repeat, args=job) for job in jobs])
+            together(*[(repeat, *job) for job in jobs])
             return sorted(waits), failures, lease.wait_lost(0)
 
 
-def run_threads(threads):
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+def write_large(end_s):
+    """Returns the longest wait in seconds for each of LARGE_SIZES, and the failures."""
+    longest_s, failures = dict.fromkeys(LARGE_SIZES, 0), []
+    with apm2.connect(CLUSTER / "genesis.json", WORK / "large.pem", namespace="large") as session:
+        while time.monotonic() < end_s:
+            for size in LARGE_SIZES:
+                time.sleep(1)
+                value, began_s = os.urandom(size), time.monotonic()
+                try:
+                    session.objects.put("value", value, timeout=LARGE_TIMEOUT_S)
+                except apm2.Error as error:
+                    failures.append(f"a put of {size} bytes: {error}")
+                longest_s[size] = max(longest_s[size], time.monotonic() - began_s)
+    return longest_s.values(), failures
 
 
-def measure(signer, events, n):
-    """Returns the greedy tenant's executed events a second, and what be_quiet does."""
-    began_s, counts, quiet = time.monotonic(), [], []
+def flood(load, end_s):
+    """Returns the number of executed events."""
+    options = f"--bundle={load.bundle}", f"--window={load.window}", "--expiry=9000"
+    n_executed = 0
+    while time.monotonic() < end_s:
+        told = submit(load.signer, load.events, *options, check=False)
+        n_executed += told["applied"] + told["rejected"]
+    return n_executed
 
-    def flood():
-        while time.monotonic() < began_s + SECONDS:
-            told = submit(signer, events, f"--bundle={n}", "--window=8", check=False)
-            counts.append(told["applied"] + told["rejected"])
 
-    jobs = [flood, flood, lambda: quiet.extend(be_quiet(began_s + SECONDS))]
-    run_threads([threading.Thread(target=job) for job in jobs])
-    return sum(counts) / (time.monotonic() - began_s), *quiet
+def together(*jobs):
+    """Runs each (function, argument...) in a thread, and returns their results."""
+    with ThreadPoolExecutor(len(jobs)) as pool:
+        return [future.result() for future in [pool.submit(*job) for job in jobs]]
 
 
 def main():
     loads, plain_s, is_good = set_up(), None, True
-    print("greedy tenant          events/s   quiet p50 ms   p99 ms  p99 / plain  failed  lease")
-    for title, load in loads.items():
-        pids = consensus_pids()
-        per_s, waits, failures, is_lost = measure(*load)
+    print(f"{'':34}{'small calls, ms':30}slowest write, ms")
+    print("greedy tenant          events/s     p50     p99  p99 / plain   100 KB    1 MiB", end="")
+    print("  failed  lease", flush=True)
+    for name in sys.argv[4:]:
+        load, pids, began_s = loads[name], consensus_pids(), time.monotonic()
+        end_s = began_s + SECONDS
+        jobs = (be_quiet, end_s), (write_large, end_s), (flood, load, end_s), (flood, load, end_s)
+        (waits, failures, is_lost), (longest_s, large_failures), *executed = together(*jobs)
+        per_s = sum(executed) / (time.monotonic() - began_s)
         p50_s, p99_s = waits[len(waits) // 2], waits[len(waits) * 99 // 100]
-        plain_s = plain_s or p99_s
+        plain_s = p99_s if name == "plain" else plain_s
+        failures += large_failures
         failures += ["a validator has restarted"] * (consensus_pids() != pids)
         failures += ["the load was not executed"] * (per_s == 0)
-        row = f"{title:22} {per_s:8.0f} {p50_s * 1e3:14.0f} {p99_s * 1e3:8.0f}"
-        row += f" {p99_s / plain_s:12.2f} {len(failures):7}  {'lost' if is_lost else 'kept'}"
+        row = f"{load.title:22} {per_s:8.0f} {p50_s * 1e3:7.0f} {p99_s * 1e3:7.0f}"
+        row += f"{p99_s / plain_s:13.2f}" if plain_s else f"{'-':>13}"
+        row += "".join(f"{seconds * 1e3:9.0f}" for seconds in longest_s)
+        row += f" {len(failures):7}  {'lost' if is_lost else 'kept'}"
         print(row, *set(failures), sep="\n    ", flush=True)
         is_good &= not failures and not is_lost
         time.sleep(2)  # the load's leases expire
