@@ -2,17 +2,19 @@
  * clients - confirmed puts or gets of clients with their own keys and connections. Each client has
  * one call under way.
  *
- *   clients GENESIS KEYS put|get CLIENTS WARM-UP LENGTH
+ *   clients GENESIS KEYS put|get CLIENTS WARM-UP LENGTH [PERIOD-MS]
  *
  * KEYS is a directory with 0.pem, 1.pem and so on. WARM-UP and LENGTH are each a number of calls
  * for each client, such as 40, or a time, such as 2.5s. Prints one line of JSON about the calls of
  * LENGTH. A call that fails or returns a wrong value ends the program, and there is no figure.
+ * With PERIOD-MS, a single client waits after each call until that time has passed since its start.
  */
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <unistd.h>
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
@@ -37,6 +39,7 @@ struct client {
 struct load {
     struct client *clients;
     uint32_t n_clients;
+    uint64_t period_us;
     int poll_fd;
     bool is_get;
     struct length length;
@@ -93,6 +96,8 @@ static void collect(struct load *load, struct client *client)
     const uint64_t now_us = bench_now_us();
     load->pace.n_done++;
     pace_take(&load->pace, client->began_us, now_us);
+    if (now_us < client->began_us + load->period_us)
+        (void)usleep((useconds_t)(client->began_us + load->period_us - now_us));
     if (client->n_calls < load->length.n_calls || now_us < load->pace.begin_us + load->length.us)
         begin(load, client);
 }
@@ -132,7 +137,8 @@ static void connect_client(struct load *load, const char *genesis, const char *k
 
 static _Noreturn void usage(void)
 {
-    (void)fprintf(stderr, "usage: clients GENESIS KEYS put|get CLIENTS WARM-UP LENGTH\n");
+    (void)fprintf(stderr,
+                  "usage: clients GENESIS KEYS put|get CLIENTS WARM-UP LENGTH [PERIOD-MS]\n");
     exit(2);
 }
 
@@ -150,11 +156,12 @@ static struct length read_length(const char *text)
 
 int main(int argc, char **argv)
 {
-    if (argc != 7)
+    if (argc != 7 && argc != 8)
         usage();
     const bool is_get = strcmp(argv[3], "get") == 0;
     const struct length warm_up = read_length(argv[5]), length = read_length(argv[6]);
     struct load load = {.n_clients = (uint32_t)strtoul(argv[4], NULL, 10),
+                        .period_us = argc == 8 ? strtoull(argv[7], NULL, 10) * 1000 : 0,
                         .poll_fd = epoll_create1(EPOLL_CLOEXEC)};
 
     if (load.n_clients == 0 || (!is_get && strcmp(argv[3], "put") != 0))

@@ -2,17 +2,22 @@
 # scripts/bench --compare: this tree beside the baseline. Both clusters stay up, and take short
 # loads in turn, so that a change in the machine's speed affects both alike.
 
-# alternate PHASE SYSTEM...: each run begins with the system that ended the one before.
+declare -A is_up
+begin_once() { # SYSTEM
+    [[ -v is_up[$1] ]] || "$1_begin" || fail "the cluster of '$1' did not start, as above"
+    is_up[$1]=1
+}
+
+# alternate FUNCTION PHASE SYSTEM...: each run begins with the system that ended the one before.
 alternate() {
-    local phase=$1 order=("${@:2}") system run
+    local phase=$2 order=("${@:3}") system run
     for system in "${order[@]}"; do
-        [[ -v is_up[$system] ]] || "${system}_begin" || fail "$system did not start, as above"
-        is_up[$system]=1
+        begin_once "$system"
         "${system}_prepare" "$phase"
     done
     for ((run = 1; run <= runs; run++)); do
         for system in "${order[@]}"; do
-            run_phase "$system" "$phase"
+            "$1" "$system" "$phase"
         done
         order=("${order[@]:1}" "${order[0]}")
     done
@@ -37,7 +42,7 @@ compare_far() { # SYSTEM...
 # each_phase FUNCTION: calls it with each chosen phase and its chosen systems.
 each_phase() {
     local phase system chosen
-    local -A is_up
+    "$root/scripts/packages" run counts >&2
     machine=$(describe_machine)
     has_counters=1
     for system in "${systems[@]}"; do "${system}_version"; done >"$dir/versions"
@@ -55,7 +60,7 @@ compare_phase() { # PHASE SYSTEM...
     case $1 in
     instructions) for system in "${@:2}"; do count_instructions "$system" saturated_100; done ;;
     far_put) compare_far "${@:2}" ;;
-    *) alternate "$@" ;;
+    *) alternate run_phase "$@" ;;
     esac
 }
 

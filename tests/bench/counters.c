@@ -71,6 +71,7 @@ EXPORTED int PQsendQuery(PGconn *conn, const char *query)
     return next(conn, query);
 }
 
+/* NOLINTNEXTLINE(readability-function-size): the parameters are those of libpq */
 EXPORTED int PQsendQueryParams(PGconn *conn, const char *command, int n, const Oid *types,
                                const char *const *values, const int *lengths, const int *formats,
                                int result)
@@ -80,6 +81,7 @@ EXPORTED int PQsendQueryParams(PGconn *conn, const char *command, int n, const O
     return next(conn, command, n, types, values, lengths, formats, result);
 }
 
+/* NOLINTNEXTLINE(readability-function-size): the parameters are those of libpq */
 EXPORTED int PQsendQueryPrepared(PGconn *conn, const char *name, int n, const char *const *values,
                                  const int *lengths, const int *formats, int result)
 {

@@ -1,9 +1,14 @@
 # The rows of scripts/bench --counts, tab-separated.
 include "figure";
-def cells: .messages, .bytes, .system_calls, .client_system_calls, .statements, .instructions;
+include "counts_rule";
+def cells($phase; $system):
+    select(.phases[$phase][$system])
+    | [counts as $count
+       | if $phase == "idle" then .phases.idle[$system][$count]
+         else net($phase; $system; $count) end
+       | figure];
 def rows($title; $phase):
-    .phases[$phase] // empty
-    | [$title, (.ours | cells | figure)], (.baseline // empty | ["  baseline", (cells | figure)]);
+    [$title] + cells($phase; "ours"), ["  baseline"] + cells($phase; "baseline");
 ["for each operation", "messages", "bytes sent", "system calls", "of the client", "SQL statements",
  "instructions"],
 rows("a lone put"; "lone_put"),
@@ -13,5 +18,6 @@ rows("a lone write of 1 MiB"; "lone_large"),
 rows("a put of 100 clients"; "clients_100"),
 rows("a get of 100 clients"; "gets_100"),
 rows("an event in a bundle of 100"; "saturated_100"),
-rows("a write of 1 MiB of 8 clients"; "large")
+rows("a write of 1 MiB of 8 clients"; "large"),
+rows("an idle second"; "idle")
 | join("\t")

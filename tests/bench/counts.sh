@@ -17,11 +17,40 @@ keep_to_two_cores() {
     python3 -c "import os; os.sched_setaffinity($$, sorted(os.sched_getaffinity(0))[:2])"
 }
 
+# A load that does nothing, and whose operations are its seconds.
+ours_idle_counts() {
+    metered ours sh -c 'sleep 2; echo mark; read _; sleep 4; echo mark; read _; echo {\"sent\":4}'
+}
+
+baseline_idle_counts() { as_baseline ours_idle_counts; }
+
+count_idle() { # SYSTEM
+    local result
+    begin_once "$1"
+    result=$("$1_idle_counts")
+    record "$1" idle "$(jq -c 'del(.sent, .client_system_calls)' <<<"$result")"
+}
+
+# Timers decide how many blocks share a transaction, and whether a checkpoint follows a block. Lone
+# writes therefore keep a fixed pace, which even a machine that is five times slower can follow.
+count_run() { # SYSTEM PHASE
+    case $2 in
+    lone_put) measure_clients "$1" "$2" put 1 4 80 50 ;;
+    one_at_a_time) seconds=4 measure "$1" "$2" 1 --rate 20 --node 1 --ttl-ms 3600000 ;;
+    lone_large) measure_clients "$1" "$2" large 1 1 12 600 ;;
+    *) run_phase "$@" ;;
+    esac
+}
+
 count_phase() { # PHASE SYSTEM...
     local system
-    alternate "$@"
+    [[ $1 == idle ]] || alternate count_run "$@"
     for system in "${@:2}"; do
-        is_one_of "$1" lone_get gets_100 || count_instructions "$system" "$1"
+        case $1 in
+        idle) count_idle "$system" ;;
+        lone_get | gets_100) ;; # they execute nothing
+        *) count_instructions "$system" "$1" ;;
+        esac
     done
 }
 
@@ -33,7 +62,7 @@ check_counts() {
     counts_rule "report(\$recorded[0])" -r --slurpfile recorded "$recorded_counts" |
         tee "$dir/report"
     grep -q ' 0 failed$' "$dir/report" ||
-        fail "remove the added work, or accept it with scripts/bench --counts --record"
+        fail "correct what is listed above, or accept growth with scripts/bench --counts --record"
 }
 
 record_counts() {
@@ -49,6 +78,7 @@ counts() {
         [[ -z $counts_action ]] || fail "--$counts_action: $lack"
         say "bench: two columns stay empty: $lack"
     fi
+    ((${#only[@]} == 0)) || only+=('idle/*') # every other row needs it
     keep_to_two_cores
     each_phase count_phase
     print_results counts

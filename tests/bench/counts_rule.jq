@@ -1,20 +1,27 @@
 # Which counts scripts/bench --counts records, and when their check fails. The input is the medians.
 include "figure";
 
+def counts:
+    "messages", "bytes", "system_calls", "client_system_calls", "statements", "instructions";
+
+# A count without what an idle cluster does in the same time, or null.
+def net($phase; $system; $count):
+    (.phases.idle[$system][$count] // 0) as $idle_per_s
+    | .phases[$phase][$system]
+    | if .[$count] and .per_s then [.[$count] - $idle_per_s / .per_s, 0] | max else null end;
+
 # As paths in counts.json. A get executes nothing, and the client of large writes is etcd's.
 def guarded:
-    [("lone_put", "lone_get", "one_at_a_time", "lone_large") as $phase
-     | ("messages", "bytes", "system_calls", "client_system_calls", "statements", "instructions")
-     | [$phase, .]]
+    [("lone_put", "lone_get", "one_at_a_time", "lone_large") as $phase | counts | [$phase, .]]
     - [["lone_get", "instructions"], ["lone_large", "client_system_calls"]]
     | .[];
 
-# A get needs no statement, so it has only a share of those that idle services send. Counts below
-# this floor are not told apart. Any other count of 0 means that the counting is broken.
+# A get needs no statement, so its count is noise around 0, and is raised to this floor. Any other
+# count of 0 means that the counting is broken.
 def floor_of($path): if $path == ["lone_get", "statements"] then 0.2 else 0 end;
 
 def measured($path):
-    .phases[$path[0]].ours[$path[1]] | numbers | [., floor_of($path)] | max | select(. > 0);
+    net($path[0]; "ours"; $path[1]) | numbers | [., floor_of($path)] | max | select(. > 0);
 
 def to_record:
     . as $medians

@@ -26,7 +26,6 @@ baseline_instructions() { as_baseline ours_instructions "$@"; }
 
 count_instructions() { # SYSTEM PHASE
     local result
-    "$root/scripts/packages" counts >&2
     result=$("$1_instructions" "$2") || fail "$2/$1: the instructions were not counted, as above"
     record "$1" "$2" "$result"
 }

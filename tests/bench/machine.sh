@@ -28,7 +28,7 @@ describe_machine() {
 # Reads the medians.
 print_conditions() {
     jq -r '.machine as $m
-        | "\(.commit), \(.date), medians of \(.runs) x \(.seconds) s",
+        | "\(.commit), \(.date), \(.summary) of \(.runs) x \(.seconds) s",
           (.versions // [] | select(. != []) | join("; ")),
           "\(.cores) cores of \($m.cpu), \($m.memory_gib) GiB, \($m.kernel)"
               + (if $m.hypervisor then " under \($m.hypervisor)" else "" end),

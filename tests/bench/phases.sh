@@ -90,7 +90,6 @@ run_phase() { # SYSTEM PHASE
     lone_put) measure_clients "$1" "$2" put 1 0.3s "$length" ;;
     lone_get) measure_clients "$1" "$2" get 1 0.3s "$length" ;;
     large) measure_clients "$1" "$2" large 8 1 "$twice" ;;
-    lone_large) measure_clients "$1" "$2" large 1 2 "$length" ;;
     one_by_one) measure "$1" "$2" 1 --window 2000 ;;
     saturated_1) measure "$1" "$2" 1 --window 2000 ;;
     saturated_100) measure "$1" "$2" 100 --window 128 ;;

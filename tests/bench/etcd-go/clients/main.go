@@ -1,7 +1,7 @@
 // The load of tests/bench/clients.c for etcd's API, through etcd's own client library. Each client
 // has its own connection, and one call under way.
 //
-//	clients HOST put|get|large CLIENTS WARM-UP LENGTH
+//	clients HOST put|get|large CLIENTS WARM-UP LENGTH [PERIOD-MS]
 //
 // "large" puts 1 MiB of random bytes. The other arguments and the output are those of clients.c.
 // ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY switch on mutual TLS.
@@ -26,6 +26,9 @@ import (
 )
 
 var valueBytes = map[string]int{"put": 344, "get": 344, "large": 1 << 20}
+
+// The least time from the start of a client's call to that of its next.
+var period time.Duration
 
 type client struct {
 	connection *etcd.Client
@@ -81,6 +84,7 @@ func run(clients []client, call func(context.Context, client), length string) []
 				began := time.Now()
 				call(ctx, c)
 				tookMs[i] = append(tookMs[i], time.Since(began).Seconds()*1e3)
+				time.Sleep(period - time.Since(began))
 			}
 		})
 	}
@@ -103,8 +107,11 @@ func cpuMicroseconds() float64 {
 }
 
 func main() {
-	if len(os.Args) != 6 || valueBytes[os.Args[2]] == 0 {
-		log.Fatal("usage: clients HOST put|get|large CLIENTS WARM-UP LENGTH")
+	if len(os.Args) < 6 || valueBytes[os.Args[2]] == 0 {
+		log.Fatal("usage: clients HOST put|get|large CLIENTS WARM-UP LENGTH [PERIOD-MS]")
+	}
+	if len(os.Args) > 6 {
+		period = must(time.ParseDuration(os.Args[6] + "ms"))
 	}
 	host, operation, warmUp, length := os.Args[1], os.Args[2], os.Args[4], os.Args[5]
 	clients := make([]client, must(strconv.Atoi(os.Args[3])))
