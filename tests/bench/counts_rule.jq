@@ -29,12 +29,12 @@ def to_record:
         | measured($path) // error("\($path | join(" ")) was not counted") | figure | tonumber));
 
 def fault($now; $recorded):
-    if $now == null then "was not counted"
-    elif ($recorded | type) != "number" then "is not recorded"
-    elif $now * 5 >= $recorded * 6 then "has grown from \($recorded) to \($now | figure)"
+    if $now == null then "not counted"
+    elif ($recorded | type) != "number" then "not recorded"
+    elif $now * 5 >= $recorded * 6 then "grown from \($recorded) to \($now | figure)"
     else empty end;
 
 def report($recorded):
     [guarded as $path | fault(measured($path) // null; $recorded | getpath($path))
-     | "FAILED \($path[0]): the count of \($path[1]) \(.)"]
+     | "FAILED \($path[0]), \($path[1]): \(.)"]
     | .[], "\(([guarded] | length) - length) passed, \(length) failed";
