@@ -25,11 +25,19 @@ static bool schema_of(const void *context, enum event_type type, struct hash *re
     return true;
 }
 
+struct apm2_event *event_with_room(const char *space, size_t capacity)
+{
+    struct apm2_event *event = mem_resize(NULL, sizeof(*event) + capacity);
+
+    *event = (struct apm2_event){.size = 0};
+    MUST(span_to_text(span_of(space, strlen(space)), event->space, sizeof(event->space)));
+    return event;
+}
+
 struct apm2_event *event_of_record(const char *space, struct span record)
 {
-    struct apm2_event *event = mem_new(1, sizeof(*event) + record.size);
+    struct apm2_event *event = event_with_room(space, record.size);
 
-    MUST(span_to_text(span_of(space, strlen(space)), event->space, sizeof(event->space)));
     memcpy(event->bytes, record.data, record.size);
     event->size = record.size;
     return event;
@@ -154,7 +162,7 @@ bool apm2_bundle_new(const struct apm2_cluster *cluster, const struct apm2_key *
     if (!measure(events, n, spans, &capacity))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a bundle holds events of one namespace");
 
-    struct apm2_bundle *bundle = mem_new(1, sizeof(*bundle) + capacity);
+    struct apm2_bundle *bundle = mem_resize(NULL, sizeof(*bundle) + capacity);
     struct bundle_draft draft = {
         .chain = cluster->genesis->chain,
         .space = span_of(events[0]->space, strlen(events[0]->space)),

@@ -167,15 +167,15 @@ static struct apm2_event *encode_edits(struct apm2_cluster *cluster, const char 
 {
     const struct event_head head = event_head_now(cluster, type);
     size_t capacity = event_bytes_at_most(edits);
-    uint8_t *room = mem_resize(NULL, 2 * capacity), *out = room + capacity;
+    uint8_t *room = mem_resize(NULL, capacity);
+    struct apm2_event *event = event_with_room(space, capacity);
     struct writer writer = writer_of(room, capacity);
 
     object_edits_write(edits, &writer);
     const union event_payload payload = {.ObjectsChanged = {span_of(room, writer.size), before_ms}};
-    size_t size = writer.overflow ? 0 : event_encode(&head, &payload, out, capacity);
-    struct apm2_event *event = size > 0 && size <= event_bytes_max(type)
-                                   ? event_of_record(space, span_of(out, size))
-                                   : NULL;
+    event->size = writer.overflow ? 0 : event_encode(&head, &payload, event->bytes, capacity);
+    if (event->size == 0 || event->size > event_bytes_max(type))
+        apm2_event_free(&event);
     free(room);
     return event;
 }

@@ -44,6 +44,8 @@ struct apm2_event {
     uint8_t bytes[]; /* event record */
 };
 
+/* The caller writes the record, and sets its size. */
+struct apm2_event *event_with_room(const char *space, size_t capacity);
 /* Copies an encoded event record. */
 struct apm2_event *event_of_record(const char *space, struct span record);
 

@@ -16,13 +16,14 @@
 /* A byte of a typed value can be the six characters of "false,". */
 #define OBJECT_JSON_BYTES_MAX (16u * MIB)
 
-/* The memory is zeroed, so a 0 follows. */
+/* A 0 follows the copy. */
 static char *put_bytes(char **at, struct span bytes)
 {
     char *copy = *at;
 
     if (bytes.size > 0)
         memcpy(copy, bytes.data, bytes.size);
+    copy[bytes.size] = 0;
     *at += bytes.size + 1;
     return copy;
 }
@@ -41,7 +42,7 @@ struct apm2_object *object_copy(const struct object_fact *fact)
     const struct object_typed *typed = &fact->typed;
     size_t size = fact->name.size + fact->value.size + fact->lease.size + typed->type.size +
                   typed->state.size + N_TEXTS;
-    struct apm2_object *object = mem_new(1, sizeof(*object) + size);
+    struct apm2_object *object = mem_resize(NULL, sizeof(*object) + size);
     char *at = (char *)(object + 1);
 
     *object = (struct apm2_object){.revision = fact->revision,
