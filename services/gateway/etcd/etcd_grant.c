@@ -34,6 +34,7 @@ static bool begin(struct etcd_grant *grant, int64_t id)
                                    NULL}; /* a stream of renewals must not fill the request's */
     struct etcd_parser parser = {.arena = &arena, .prefix = grant->request->parser.prefix};
 
+    etcd_large_writes_note_lease(&grant->request->memory->large_writes, clock_mono_ms());
     grant->lease = (struct etcd_lease){.id = id};
     grant->expires_ms = 0;
     grant->asked_ms = clock_wall_ms();

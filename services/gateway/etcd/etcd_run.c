@@ -3,12 +3,11 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "common/platform/os/clock.h"
 #include "common/pure/governance/rules.h"
 #include "services/gateway/etcd/etcd_edits.h"
 #include "services/gateway/etcd/etcd_response.h"
 
-/* No large write starts while so much is under way: a renewal waits for all blocks before it. */
-#define LARGE_WRITE_BYTES_MAX (256u * KIB)
 #define TURN_PAUSE_MS 5u
 #define PAUSE_MAX_MS 100u
 
@@ -21,8 +20,14 @@ static struct etcd_mirror *mirror_of(const struct etcd_run *run)
 
 static void end_large_write(struct etcd_run *run)
 {
-    run->request->memory->large_write_bytes -= run->large_write_bytes;
-    run->large_write_bytes = 0;
+    struct etcd_large_writes *writes = &run->request->memory->large_writes;
+
+    etcd_large_writes_leave(writes, &run->large_write);
+    for (struct etcd_large_write *next;
+         (next = etcd_large_writes_next(writes, clock_mono_ms())) != NULL;) {
+        struct etcd_run *other = OWNER_OF(next, struct etcd_run, large_write);
+        timer_start(&other->pause, other->request->caller, 0, decide, other);
+    }
 }
 
 void etcd_run_cancel(struct etcd_run *run)
@@ -50,17 +55,24 @@ static void fail(struct etcd_run *run, const struct etcd_error *error)
                                  "it took effect, but its answer cannot be given: %.300s",
                                  etcd_error_text(error).text);
     etcd_reads_forget(&run->reads);
+    end_large_write(run);
     run->done(run->request, &(struct etcd_result){.error = &told});
 }
 
-static void wait_for_turn(struct etcd_run *run, uint64_t pause_ms, void (*again)(void *state))
+static void fail_as_crowded(void *run)
 {
     static const struct etcd_error crowded = {
         ETCD_TOO_MANY_REQUESTS, "this caller has too many large writes or unread large answers"};
 
+    fail(run, &crowded);
+}
+
+static void wait_for_turn(struct etcd_run *run, uint64_t pause_ms, void (*again)(void *state))
+{
+    end_large_write(run);
     etcd_reads_forget(&run->reads);
     if (etcd_request_is_late(run->request))
-        fail(run, &crowded);
+        fail_as_crowded(run);
     else
         timer_start(&run->pause, run->request->caller, pause_ms, again, run);
 }
@@ -110,6 +122,7 @@ static void answer(struct etcd_run *run, uint64_t revision)
     struct etcd_response response = {&arena, &run->plan, revision,
                                      etcd_reads_rows_max(mirror_of(run))};
 
+    end_large_write(run);
     if (run->plan.error.kind != ETCD_OK) {
         fail(run, &run->plan.error);
         return;
@@ -248,9 +261,24 @@ static const char *find_excess(const struct etcd_run *run, const struct object_e
                                      : object_edits_flaw(edits, SMALL_EDITS_MAX);
 }
 
+/* False: end_large_write of another run will have it decide again. */
+static bool has_turn(struct etcd_run *run, const struct object_edits *edits)
+{
+    struct etcd_request *request = run->request;
+    const size_t size = large_bytes_of(edits);
+
+    if (size == 0 || etcd_large_writes_enter(&request->memory->large_writes, &run->large_write,
+                                             size, clock_mono_ms()))
+        return true;
+    etcd_reads_forget(&run->reads);
+    /* Under overload, each write would otherwise get its turn too late to learn its outcome. */
+    const uint64_t patience_ms = etcd_request_wait_ms(request) * 3 / 4;
+    timer_start(&run->pause, request->caller, patience_ms, fail_as_crowded, run);
+    return false;
+}
+
 static void start_write(struct etcd_run *run, const struct object_edits *edits)
 {
-    struct etcd_memory *memory = run->request->memory;
     const char *excess = find_excess(run, edits);
     struct etcd_error error;
 
@@ -258,11 +286,7 @@ static void start_write(struct etcd_run *run, const struct object_edits *edits)
         (void)etcd_error_explain(&error, ETCD_UNIMPLEMENTED,
                                  "%s, until the cluster has version 4 of the rules", excess);
         fail(run, &error);
-    } else if (large_bytes_of(edits) > 0 && memory->large_write_bytes >= LARGE_WRITE_BYTES_MAX) {
-        wait_for_turn(run, TURN_PAUSE_MS, decide);
-    } else if (has_room_for_answer(run)) {
-        run->large_write_bytes = large_bytes_of(edits);
-        memory->large_write_bytes += run->large_write_bytes;
+    } else if (has_turn(run, edits) && has_room_for_answer(run)) {
         etcd_request_change(run->request, edits, (struct etcd_sequel){&run->write, on_write, run});
         run->plan.has_mirror &= run->plan.n_reads > 0; /* a blind put needs none for its answer */
         if (run->plan.has_mirror)

@@ -11,6 +11,7 @@
 #ifndef APM2_ETCD_RUN_H
 #define APM2_ETCD_RUN_H
 
+#include "services/gateway/etcd/etcd_large_writes.h"
 #include "services/gateway/etcd/etcd_reads.h"
 
 struct etcd_result {
@@ -38,7 +39,7 @@ struct etcd_run {
     uint64_t written; /* the revision of its write; 0: none yet */
     uint64_t synced;  /* the revision of its last sync, plus 1; 0: none yet */
     uint32_t n_retries;
-    size_t large_write_bytes; /* its part of its caller's */
+    struct etcd_large_write large_write;
     bool is_write_denied, has_clashed, has_outgrown;
 };
 

@@ -32,6 +32,7 @@ gateway_api_sources += files(
   'etcd_response.c',
   'etcd_rows.c',
   'etcd_run.c',
+  'etcd_large_writes.c',
   'etcd_server.c',
   'etcd_store.c',
   'etcd_watch.c',
