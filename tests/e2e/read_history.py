@@ -323,6 +323,11 @@ def main():
     print(json.dumps(summary))
 
 
-with open(os.environ["APM2_CLUSTER"] + "/genesis.json", encoding="utf-8") as file:
-    RULES = json.load(file)["rules_version"]
+def rules_of_genesis():
+    path = os.environ["APM2_CLUSTER"] + "/genesis.json"
+    shown = subprocess.check_output([*COMMAND, "consensus", "genesis", "verify", path, "--json"])
+    return json.loads(shown)["parameters"]["rules_version"]
+
+
+RULES = rules_of_genesis()
 main()
