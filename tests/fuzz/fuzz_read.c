@@ -73,4 +73,7 @@ static void run(struct span input)
     }
 }
 
-const struct fuzz_target fuzz_target = {.run = run, .mutate = form_mutate};
+const struct fuzz_target fuzz_target = {.run = run,
+                                        .heap_base = JSON_COST_BASE + 16 * KIB,
+                                        .heap_per_byte = JSON_COST_PER_BYTE + 8,
+                                        .mutate = form_mutate};
