@@ -12,13 +12,14 @@
  *   silent    nothing
  *   refuse    DENIED to readers, and REJECTED to those who submit a bundle
  *   old       it knows only the questions of version 0.1
+ *   all       one of these for each question
+ *
+ * Four more leave most answers true. Each is logged as "false_body" when it is told:
+ *
  *   body      one false bit in the body of a page, or in a large item of a stream
  *   digest    false digests of those
  *   withhold  nothing in place of a reply with such a body
  *   abridge   the true digest in place of such a body
- *   all       one of these for each question
- *
- * Each of the four lies about bodies is logged as "false_body" when it is told.
  */
 #include <sodium.h>
 #include <stdlib.h>
@@ -94,7 +95,7 @@ enum lie false_reads_choose(const struct roster *roster)
     for (enum lie lie = 0; lie < LIE_NONE; lie++)
         if (strcmp(word, names[lie]) == 0)
             return lie;
-    return strcmp(word, "all") == 0 ? (enum lie)randombytes_uniform(LIE_NONE) : LIE_NONE;
+    return strcmp(word, "all") == 0 ? (enum lie)randombytes_uniform(LIE_OLD + 1) : LIE_NONE;
 }
 
 static struct question *place_of(const struct client_ref *client)
