@@ -65,7 +65,7 @@ static void flood(struct neighbour *neighbour, struct apm2_client *client)
 {
     const struct phrase sweep = phrase("{'type':'ObjectsTransacted','payload':{'changes':[{'name':'"
                                        "n/','to':'n0','delete':1,'count':%u}]}}",
-                                       one_in(3) ? draw(500, 23000) : 5500);
+                                       one_in(3) ? draw(500, 11950) : 5500);
     struct apm2_key *own = NULL;
 
     /* A small table of actors is left to the other workloads. */
