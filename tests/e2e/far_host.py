@@ -3,7 +3,8 @@
 The command gets a network namespace of its own. Its packets to NET.1 to NET.4 are delayed and
 dropped on their way to a second namespace, where a relay passes the client and greeting ports on to
 the real nodes. The kernel's own TCP therefore meets the distance and the loss. The file that
-FAR_LOG names gets a line for each connection. Needs root and /dev/net/tun.
+FAR_LOG names gets a line for each connection. FAR_MBIT limits the rate in each direction.
+Needs root and /dev/net/tun.
 """
 
 import asyncio
@@ -19,6 +20,7 @@ import sys
 from pathlib import Path
 
 CLONE_NEWNET, TUNSETIFF, TUN_WITHOUT_HEADER = 0x40000000, 0x400454CA, 0x1001
+QUEUE_S = 0.2
 PORTS = (9096, 9097)
 libc = ctypes.CDLL(None, use_errno=True)
 
@@ -62,10 +64,15 @@ async def main(net, round_trip_ms, loss_percent, *command):
     child = subprocess.Popen(command)
     assert libc.setns(home, CLONE_NEWNET) == 0
 
+    bytes_per_s = float(os.environ.get("FAR_MBIT", "inf")) * 1e6 / 8
+    busy_until = {near: 0.0, far: 0.0}
+
     def forward(source, sink):
         packet = os.read(source, 65536)
-        if random.uniform(0, 100) >= float(loss_percent):
-            loop.call_later(int(round_trip_ms) / 2000, os.write, sink, packet)
+        sent = max(busy_until[sink], loop.time()) + len(packet) / bytes_per_s
+        if random.uniform(0, 100) >= float(loss_percent) and sent < loop.time() + QUEUE_S:
+            busy_until[sink] = sent
+            loop.call_at(sent + int(round_trip_ms) / 2000, os.write, sink, packet)
 
     loop.add_reader(near, forward, near, far)
     loop.add_reader(far, forward, far, near)

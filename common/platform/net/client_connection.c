@@ -4,6 +4,7 @@
 
 #include "common/platform/net/bus_socket.h"
 #include "common/platform/net/dialer.h"
+#include "common/platform/net/zmq_hooks.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/net/connection_kernel.h"
@@ -34,7 +35,8 @@ struct client_connection {
     void *monitor;       /* NULL while the connection is up */
     struct connection_status status;
     int fd;                  /* libzmq's, during a handshake; else 0 */
-    uint64_t received_bytes; /* of that handshake */
+    int last_fd;             /* of the last handshake or message */
+    uint64_t received_bytes; /* of the present handshake */
     uint64_t dialed_ms;      /* the last attempt began; 0: none since the connection was up */
     uint32_t pause_ms; /* after the last rejected handshake; 0: the server has replied since */
     bool needs_pause;  /* the last event was such a rejection */
@@ -83,7 +85,7 @@ static void take_event(struct client_connection *client, uint16_t event, int fd,
         if (client->pause_ms < REJECTED_MAX_MS)
             client->pause_ms += REJECTED_STEP_MS;
     }
-    client->fd = event == ZMQ_EVENT_CONNECTED ? fd : 0;
+    client->fd = client->last_fd = event == ZMQ_EVENT_CONNECTED ? fd : 0;
     client->received_bytes = 0;
 }
 
@@ -251,8 +253,14 @@ bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_
         return false;
     }
     client->pause_ms = 0;
+    client->last_fd = zmq_msg_get(&frame, ZMQ_SRCFD);
     zmq_msg_init(ret_frame);
     zmq_msg_move(ret_frame, &frame);
     zmq_msg_close(&frame);
     return true;
+}
+
+bool client_connection_is_receiving(const struct client_connection *client)
+{
+    return zmq_hooks_is_receiving(client->last_fd);
 }

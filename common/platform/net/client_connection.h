@@ -56,5 +56,7 @@ struct connection_status {
 /* Call this several times a second while it is not up. Only a failed send shows a lost connection.
  */
 struct connection_status client_connection_status(struct client_connection *client);
+/* Is a frame arriving slowly, as a large one does over a narrow link? */
+bool client_connection_is_receiving(const struct client_connection *client);
 
 #endif

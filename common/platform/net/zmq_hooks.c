@@ -13,6 +13,7 @@
 
 #include "common/platform/net/zmq_probe.h"
 #include "common/platform/net/zmtp_filter.h"
+#include "common/platform/os/clock.h"
 #include "common/platform/os/descriptors.h"
 #include "common/platform/os/import_table.h"
 #include "common/platform/os/mem.h"
@@ -183,6 +184,8 @@ struct stream {
     ino_t inode;   /* tells a new connection from the last one with this descriptor */
     bool is_local; /* not filtered; the probe's connection does not count as local */
     struct zmtp_filter filter;
+    uint64_t frame_began_ms;             /* of a frame that one read did not complete */
+    _Atomic uint64_t receiving_until_ms; /* any thread may read it */
 };
 
 /* By descriptor. Each is used by the one thread of libzmq that reads the connection. */
@@ -194,6 +197,30 @@ static bool is_local(int fd)
     socklen_t size = sizeof(domain);
 
     return getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &size) == 0 && domain == AF_UNIX;
+}
+
+/* A frame that takes longer than this to arrive is slow. */
+#define SLOW_FRAME_MS 10u
+/* The longest pause within it, which covers a lost packet. */
+#define FRAME_PAUSE_MS 1000u
+/* From its last byte until its receiver has it. */
+#define FRAME_DELIVERY_MS 100u
+
+/* `n_read` bytes have come, and a frame lacked `n_lacked` before. */
+static void note_pace(struct stream *stream, uint64_t n_lacked, size_t n_read)
+{
+    const uint64_t now_ms = clock_mono_ms();
+
+    if (n_lacked > 0 && now_ms >= stream->frame_began_ms + SLOW_FRAME_MS)
+        stream->receiving_until_ms =
+            now_ms + (n_read < n_lacked ? FRAME_PAUSE_MS : FRAME_DELIVERY_MS);
+    if (n_read >= n_lacked)
+        stream->frame_began_ms = now_ms;
+}
+
+bool zmq_hooks_is_receiving(int fd)
+{
+    return fd > 0 && fd < DESCRIPTORS_MAX && clock_mono_ms() < streams[fd].receiving_until_ms;
 }
 
 static bool allows(int fd, struct span bytes)
@@ -210,6 +237,7 @@ static bool allows(int fd, struct span bytes)
     if (stream->is_local)
         return true;
     count_read(bytes.size);
+    note_pace(stream, stream->filter.body_bytes, bytes.size);
     return zmtp_filter_allows(&stream->filter, bytes);
 }
 

@@ -40,5 +40,7 @@ int zmq_hooks_open_alarm(void);
 uint64_t zmq_hooks_n_alarms(void);
 /* From the network, by all our contexts. */
 uint64_t zmq_hooks_read_bytes(void);
+/* Is a message arriving slowly on this connection? libzmq shows only whole messages. */
+bool zmq_hooks_is_receiving(int fd);
 
 #endif

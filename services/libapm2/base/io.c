@@ -103,6 +103,11 @@ bool io_receive(struct io_socket *socket, struct span *ret_frame)
     return socket->has_frame;
 }
 
+bool io_is_receiving(const struct io_socket *socket)
+{
+    return client_connection_is_receiving(socket->connection);
+}
+
 struct connection_status io_status(struct io_socket *socket)
 {
     const struct connection_status status = client_connection_status(socket->connection);

@@ -36,6 +36,7 @@ void io_network_close(struct io_network *network);
 bool io_send(struct io_socket *socket, struct span frame);
 /* The frame is valid until the next call. False: none has arrived. */
 bool io_receive(struct io_socket *socket, struct span *ret_frame);
+bool io_is_receiving(const struct io_socket *socket);
 struct connection_status io_status(struct io_socket *socket);
 const struct curve_key *io_key(const struct io_socket *socket);
 /* For apm2_client_fd. */

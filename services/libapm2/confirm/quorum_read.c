@@ -16,6 +16,8 @@
 #define OVERDUE_MS 2000u
 /* An honest validator that is connected says something within 4 s (READ 5). */
 #define SILENT_MS 4500u
+/* For a sender whose page is arriving slowly, before others are asked for it too. */
+#define ARRIVING_MS 1000u
 #define LINGER_MS 40u
 #define HEARING_ROUND_MS 150u
 /* A hearing delays its read, and on a busy resource most find no liar. */
@@ -41,6 +43,7 @@ struct quorum_read {
     uint64_t began_ms, overdue_ms;
     uint64_t latency_ms; /* of the first answer; CLOCK_NEVER: there was none */
     uint64_t next_ms;    /* when the present round or phase is over */
+    uint64_t next_senders_ms;
     uint32_t n_rounds;
     bool was_answered, was_split;
 
@@ -226,6 +229,40 @@ static uint64_t slack_ms(const struct quorum_read *quorum)
                           quorum->n_rounds, SLACK_MAX_MS);
 }
 
+/* Those that have answered with a digest are preferred. */
+static void add_senders(struct quorum_read *quorum, uint32_t n, uint64_t now_ms)
+{
+    struct witnesses *witnesses = &quorum->witnesses;
+    const uint64_t others = all_seats(quorum) & ~witnesses->senders;
+    const uint64_t proven = seats_best(seats_of(quorum), others & witnesses_told(witnesses), n);
+    const uint64_t added = seats_fill(seats_of(quorum), proven, others, n);
+
+    witnesses->senders |= added;
+    quorum->next_senders_ms = now_ms + ARRIVING_MS;
+    fanout_cancel(&witnesses->fanout, added);
+    fanout_call(&witnesses->fanout, added, now_ms);
+}
+
+/* Over a narrow link, each further copy slows down those that are arriving. One of f + 1 senders is
+ * honest, so all are asked only when senders have failed or differed. */
+static void ask_for_content(struct quorum_read *quorum, uint64_t now_ms)
+{
+    struct witnesses *witnesses = &quorum->witnesses;
+    const uint64_t senders = witnesses->senders, told = witnesses_told(witnesses);
+    const uint32_t n_needed = witnesses->fanout.n_needed;
+    const uint32_t n_sending =
+        seats_count(senders & seats_where(seats_of(quorum), link_is_receiving));
+
+    if (n_sending > 0) {
+        if (n_sending < n_needed && now_ms >= quorum->next_senders_ms)
+            add_senders(quorum, n_needed - n_sending, now_ms);
+    } else if (seats_count(senders) > 1 || (senders & (told | failing_seats(quorum))) != 0) {
+        witnesses->senders = UINT64_MAX;
+    } else if (told != 0) {
+        add_senders(quorum, n_needed - 1, now_ms);
+    }
+}
+
 /* First the seats that were not asked, and then again those whose answers settle nothing. */
 static void ask_more(struct quorum_read *quorum, const struct tally *tally, uint64_t now_ms)
 {
@@ -237,11 +274,11 @@ static void ask_more(struct quorum_read *quorum, const struct tally *tally, uint
 
     if (!needs_spare && now_ms < quorum->next_ms)
         return;
-    if (witnesses->senders != UINT64_MAX)
+    if (seats_count(witnesses->senders) == 1)
         quorum->laggards = (witnesses->fanout.called & ~told) |
                            (witnesses->senders & tally_without_content(tally));
-    if (!tally_has_content(tally))
-        witnesses->senders = UINT64_MAX;
+    if (form_is_page(quorum->plan.form) && !tally_has_content(tally))
+        ask_for_content(quorum, now_ms);
     if (spare != 0 || are_enough)
         fanout_call(&witnesses->fanout, spare != 0 ? spare : told, now_ms);
     quorum->n_rounds += spare == 0;
@@ -305,6 +342,7 @@ static void ask_first(struct quorum_read *quorum, uint64_t now_ms)
     quorum->witnesses.senders = seats_best(seats, chosen, 1);
     fanout_widen(&quorum->witnesses.fanout, quorum->plan.asks_all ? UINT64_MAX : chosen);
     quorum->laggards = 0;
+    quorum->next_senders_ms = now_ms + ARRIVING_MS;
     quorum->latency_ms = quorum->overdue_ms = CLOCK_NEVER;
     quorum->next_ms = now_ms + FIRST_ANSWER_MS + allowance_ms(quorum);
 }

@@ -92,7 +92,7 @@ static void take_seats(struct fanout *fanout, uint64_t now_ms)
 }
 
 /* A slow node gets more time for each repetition. A new connection has lost the query. */
-static uint64_t timeout_ms(const struct fanout *fanout, uint32_t i)
+static uint64_t due_ms(const struct fanout *fanout, uint32_t i)
 {
     const struct fanout_seat *seat = &fanout->seats[i];
     const struct link *link = seats_of(fanout)->seated[i];
@@ -102,6 +102,11 @@ static uint64_t timeout_ms(const struct fanout *fanout, uint32_t i)
         return seat->asked_ms + CONNECT_MAX_MS;
     return seat->asked_ms + seat->hold_ms + seat_allowance_ms(seats_of(fanout), i) +
            retry_pause_ms(fanout->rules->patience_ms, n_timeouts, PATIENCE_MAX_MS);
+}
+
+static uint64_t timeout_ms(const struct fanout *fanout, uint32_t i)
+{
+    return later_ms(due_ms(fanout, i), fanout->seats[i].excused_until_ms);
 }
 
 static void hear(struct fanout *fanout, uint32_t i, uint64_t now_ms)
@@ -125,9 +130,13 @@ static void time_out(struct fanout *fanout, uint32_t i, uint64_t now_ms)
 {
     struct fanout_seat *seat = &fanout->seats[i];
 
+    fanout->failing |= seat_bit(i);
+    if (link_is_receiving(seats_of(fanout)->seated[i])) {
+        seat->excused_until_ms = now_ms + LINK_RECEIVING_POLL_MS;
+        return;
+    }
     seat->n_failures = seats_have(fanout->silent, i) ? seat->n_failures + 1 : 1;
     fanout->silent |= seat_bit(i);
-    fanout->failing |= seat_bit(i);
     fanout->owner->engine->failover.is_failing |= fanout->n_seats == 1;
     if (seat->hold_ms == 0 && request_send(seat->request)) {
         seat->asked_ms = io_now_ms();
@@ -171,8 +180,12 @@ static void ask(struct fanout *fanout, uint32_t i, uint64_t now_ms)
             task_soon(fanout->owner); /* it may want to ask another */
         return;
     }
-    *seat = (struct fanout_seat){seat->request, CLOCK_NEVER, io_now_ms(), query.hold_ms,
-                                 was_unsent ? 0 : seat->n_failures};
+    *seat = (struct fanout_seat){seat->request,
+                                 CLOCK_NEVER,
+                                 io_now_ms(),
+                                 query.hold_ms,
+                                 was_unsent ? 0 : seat->n_failures,
+                                 0};
     fanout->unsent &= ~seat_bit(i);
     fanout->reached |= seat_bit(i);
 }

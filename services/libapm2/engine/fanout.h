@@ -42,6 +42,7 @@ struct fanout_seat {
     uint64_t ask_ms;         /* CLOCK_NEVER: it is not to be asked */
     uint64_t asked_ms, hold_ms;
     uint32_t n_failures;
+    uint64_t excused_until_ms; /* it is late, but its answer may be arriving */
 };
 
 /* The user sets the first two members, and zeroes the rest. */
@@ -59,7 +60,7 @@ struct fanout {
     uint64_t reached; /* a query has left for it */
     uint64_t unsent;  /* its query waits for a connection */
     uint64_t silent;  /* its last query has timed out */
-    uint64_t failing; /* it is silent, was told to retry, or cannot be connected to */
+    uint64_t failing; /* it is late, was told to retry, or cannot be connected to */
 };
 
 /* Takes in replies and time-outs. */

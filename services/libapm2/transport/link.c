@@ -105,6 +105,11 @@ static uint64_t allowance_ms(const struct link *link)
     return round_trip_allowance_ms(&trip);
 }
 
+bool link_is_receiving(const struct link *link)
+{
+    return link_is_up(link) && io_is_receiving(client_socket(link->client));
+}
+
 static bool is_dead(const struct link *link, uint64_t now_ms)
 {
     const struct client_traffic *traffic = client_traffic(link->client);
@@ -118,7 +123,8 @@ static bool is_dead(const struct link *link, uint64_t now_ms)
                              ABANDONED_MS;
     return traffic->unanswered_ms != 0 &&
            now_ms >= traffic->unanswered_ms + upload_ms + 4 * allowance_ms(link) +
-                         retry_pause_ms(STALLED_MS, link->n_stalls, STALLED_MAX_MS);
+                         retry_pause_ms(STALLED_MS, link->n_stalls, STALLED_MAX_MS) &&
+           !link_is_receiving(link);
 }
 
 uint64_t link_maintain(struct link *link, uint64_t now_ms)
@@ -187,7 +193,7 @@ bool link_is_failing(const struct link *link)
 
 uint64_t link_silence_ms(const struct link *link)
 {
-    if (!link_is_up(link))
+    if (!link_is_up(link) || link_is_receiving(link))
         return 0;
     return io_now_ms() - later_ms(client_traffic(link->client)->heard_ms, link->changed_ms);
 }
@@ -213,6 +219,8 @@ const char *link_trouble(const struct link *link)
 
     if (link_is_over_limit(link))
         return "at its limit of client connections";
+    if (link_is_receiving(link))
+        return "its answer is still arriving";
     if (link->client == NULL || (link_is_up(link) && is_answering(link)))
         return NULL;
     return texts[link->status.state];

@@ -55,6 +55,11 @@ bool link_is_over_limit(const struct link *link);
 bool link_is_out_of_reach(const struct link *link);
 /* It is down, and not just making its first connection. */
 bool link_is_failing(const struct link *link);
+/* A message of this node is arriving slowly, so asking it again would only add to the queue. A liar
+ * can keep this up for ever, so it is no reason to wait long before asking others. */
+bool link_is_receiving(const struct link *link);
+/* Nothing announces the end of that state, so a waiting task looks again after this time. */
+#define LINK_RECEIVING_POLL_MS 100u
 /* Since its last reply, or since it came up. 0 while it is down. */
 uint64_t link_silence_ms(const struct link *link);
 /* Before the first reply, this comes from the handshake. */

@@ -421,7 +421,9 @@ static bool may_body_come(const struct stream *stream)
            stream_tally_from(&stream->tally, stream->sender) == stream->tally.next;
 }
 
-/* All that vouch for the item are asked for it. One of them is honest, so one retry is enough. */
+/* All that vouch for the item are asked for it. One of them is honest, so one retry is enough.
+ * While a copy is arriving over a narrow link, further ones would slow it down. Then only one more
+ * is asked at a time, until f + 1 are sending. */
 static void fetch_missing_body(struct stream *stream, uint64_t now_ms)
 {
     const struct stream_missing missing = stream_tally_missing(&stream->tally);
@@ -434,11 +436,19 @@ static void fetch_missing_body(struct stream *stream, uint64_t now_ms)
         task_at(stream->owner, due_ms);
         return;
     }
+    const uint32_t n_sending =
+        seats_count(seats_where(seats_of(stream), link_is_receiving) & ~missing.vouchers);
+    if (n_sending >= stream->tally.needed) {
+        task_at(stream->owner, now_ms + LINK_RECEIVING_POLL_MS);
+        return;
+    }
     seats_demote(seats_of(stream), seat_bit(stream->sender));
     choose_sender(stream, missing.vouchers);
-    stream->all_send_below = stream->tally.next + 1;
-    stream_tally_forget(&stream->tally, missing.vouchers);
-    fanout_call(&stream->fanout, missing.vouchers, now_ms);
+    if (n_sending == 0)
+        stream->all_send_below = stream->tally.next + 1;
+    const uint64_t asked = n_sending == 0 ? missing.vouchers : seat_bit(stream->sender);
+    stream_tally_forget(&stream->tally, asked);
+    fanout_call(&stream->fanout, asked, now_ms);
 }
 
 /* 2f + 1 seats, among them the sender. */

@@ -4,6 +4,7 @@
 
 #include "common/platform/os/mem.h"
 #include "tests/whole/net/net.h"
+#include "tests/whole/run/run.h"
 
 struct client_connection {
     struct net_dialer dialer;
@@ -61,6 +62,15 @@ enum apm_err client_connection_send(struct client_connection *client, struct spa
 bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_frame)
 {
     return net_receive(client->dialer.socket, ret_frame) != NULL;
+}
+
+/* Half of the connections to a liar seem to carry an endless message. */
+bool client_connection_is_receiving(const struct client_connection *client)
+{
+    const struct site *site = site_of(client->dialer.host);
+
+    return site != NULL && site->has_lied && client->dialer.socket->key.b[0] % 2 == 0 &&
+           (run.phase == PHASE_TROUBLE || run.has_lasting_faults);
 }
 
 struct connection_status client_connection_status(struct client_connection *client)
