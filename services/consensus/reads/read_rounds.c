@@ -6,7 +6,8 @@
 void read_rounds_init(struct read_rounds *rounds, uint32_t n_validators, uint32_t self)
 {
     MUST(self < VALIDATORS_MAX && n_validators <= VALIDATORS_MAX);
-    *rounds = (struct read_rounds){.n_validators = n_validators, .self = self};
+    *rounds =
+        (struct read_rounds){.n_validators = n_validators, .self = self, .quickest_ms = UINT64_MAX};
 }
 
 /* Never the round under way: a validator may have answered it before the read began, and have
@@ -14,7 +15,13 @@ void read_rounds_init(struct read_rounds *rounds, uint32_t n_validators, uint32_
 uint64_t read_rounds_join(struct read_rounds *rounds)
 {
     rounds->wanted = rounds->last_number + 1;
+    rounds->n_joined++;
     return rounds->wanted;
+}
+
+static uint64_t lower(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
 }
 
 static bool is_asking(const struct read_rounds *rounds)
@@ -22,15 +29,37 @@ static bool is_asking(const struct read_rounds *rounds)
     return rounds->asking.number != 0;
 }
 
+/* A round costs as much as several reads. Validators that answer more slowly than they can are
+ * short of CPU, and then many readers are served sooner by fewer rounds. */
+static uint64_t next_round_ms(const struct read_rounds *rounds)
+{
+    const uint64_t pause_ms = rounds->n_served >= ROUND_CROWD ? rounds->delays_ms : 0;
+
+    return rounds->asking.began_ms +
+           (pause_ms > ROUND_PACE_MS ? lower(pause_ms, ROUND_PACE_MAX_MS) : ROUND_PACE_MS);
+}
+
+static void note_duration(struct read_rounds *rounds, uint64_t now_ms)
+{
+    const uint64_t took_ms = now_ms - rounds->asking.began_ms;
+
+    rounds->is_timed = false;
+    rounds->quickest_ms = lower(rounds->quickest_ms, took_ms);
+    rounds->delays_ms =
+        rounds->delays_ms * 7 / 8 + lower(took_ms - rounds->quickest_ms, ROUND_PACE_MAX_MS);
+}
+
 static bool may_begin(const struct read_rounds *rounds, uint64_t now_ms)
 {
     return !is_asking(rounds) && rounds->wanted > rounds->last_number &&
-           rounds->n_settled < SETTLED_ROUNDS_MAX &&
-           now_ms >= rounds->asking.began_ms + ROUND_PACE_MS;
+           rounds->n_settled < SETTLED_ROUNDS_MAX && now_ms >= next_round_ms(rounds);
 }
 
 static void begin(struct read_rounds *rounds, const struct read_position *position, uint64_t now_ms)
 {
+    rounds->n_served = rounds->n_joined;
+    rounds->n_joined = 0;
+    rounds->is_timed = true;
     rounds->asking = (struct read_round){
         .number = ++rounds->last_number,
         .epoch = position->epoch,
@@ -95,6 +124,8 @@ bool read_rounds_turn(struct read_rounds *rounds, const struct read_position *po
 {
     bool must_send = false;
 
+    if (rounds->is_timed && !is_asking(rounds))
+        note_duration(rounds, now_ms);
     drop_old_epochs(rounds, position->epoch);
     if (may_begin(rounds, now_ms)) {
         begin(rounds, position, now_ms);
@@ -128,7 +159,7 @@ uint64_t read_rounds_deadline_ms(const struct read_rounds *rounds)
     if (is_asking(rounds))
         return rounds->asking.sent_ms + ROUND_RESEND_MS;
     if (rounds->wanted > rounds->last_number && rounds->n_settled < SETTLED_ROUNDS_MAX)
-        return rounds->asking.began_ms + ROUND_PACE_MS;
+        return next_round_ms(rounds);
     return UINT64_MAX;
 }
 

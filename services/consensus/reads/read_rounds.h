@@ -19,6 +19,9 @@
 /* Rounds whose quorum has answered and whose block is not executed here yet. */
 #define SETTLED_ROUNDS_MAX 32u
 #define ROUND_PACE_MS 1u
+/* After a round that so many reads have shared, busy validators get a longer pause. */
+#define ROUND_CROWD 4u
+#define ROUND_PACE_MAX_MS 8u
 /* A question or an answer may be lost. */
 #define ROUND_RESEND_MS 100u
 
@@ -56,6 +59,11 @@ struct read_rounds {
     struct read_round asking;
     struct read_round settled[SETTLED_ROUNDS_MAX]; /* oldest first */
     uint32_t n_settled;
+
+    uint32_t n_served, n_joined; /* reads of the last round, and of the next */
+    bool is_timed;               /* the last round's duration is not known yet */
+    uint64_t quickest_ms;        /* of all rounds */
+    uint64_t delays_ms;          /* beyond that, as a sum in which older rounds fade */
 };
 
 void read_rounds_init(struct read_rounds *rounds, uint32_t n_validators, uint32_t self);

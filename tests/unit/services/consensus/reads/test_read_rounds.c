@@ -43,6 +43,19 @@ static void answer(uint32_t from)
     read_rounds_answer(&rounds, from, rounds.asking.number, &at);
 }
 
+/* Returns the time from its beginning at which the next round may begin. */
+static uint64_t run_round(uint64_t began_ms, uint32_t n_reads, uint64_t took_ms)
+{
+    for (uint32_t i = 1; i < n_reads; i++)
+        (void)read_rounds_join(&rounds);
+    ck_assert(turn(began_ms));
+    answer(1);
+    answer(2);
+    ck_assert(!turn(began_ms + took_ms));
+    (void)read_rounds_join(&rounds);
+    return read_rounds_deadline_ms(&rounds) - began_ms;
+}
+
 START_TEST(no_read_no_question)
 {
     ck_assert(!turn(100));
@@ -243,6 +256,18 @@ START_TEST(unfinished_rounds_are_bounded)
 }
 END_TEST
 
+START_TEST(only_many_readers_of_busy_validators_get_fewer_rounds)
+{
+    ck_assert_uint_eq(run_round(100, 50, 3), 1); /* distance is no sign of load */
+    ck_assert_uint_eq(run_round(200, 50, 3), 1);
+    ck_assert_uint_eq(run_round(300, 2, 30), 1);
+    ck_assert_uint_eq(run_round(400, 50, 30), 8);
+    for (uint64_t ms = 500; ms < 700; ms += 10)
+        (void)run_round(ms, 50, 3);
+    ck_assert_uint_eq(run_round(700, 50, 3), 1);
+}
+END_TEST
+
 UNIT_MAIN("read_rounds", started, NULL, {
     tcase_add_test(tc, no_read_no_question);
     tcase_add_test(tc, a_quorum_with_this_node_answers);
@@ -256,4 +281,5 @@ UNIT_MAIN("read_rounds", started, NULL, {
     tcase_add_test(tc, answers_to_other_rounds_and_of_nobody_do_not_count);
     tcase_add_test(tc, a_new_epoch_asks_again);
     tcase_add_test(tc, unfinished_rounds_are_bounded);
+    tcase_add_test(tc, only_many_readers_of_busy_validators_get_fewer_rounds);
 })
