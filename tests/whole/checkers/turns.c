@@ -16,7 +16,7 @@ struct admitted {
     struct key key, tenant;
     uint32_t cost, bytes;
     bool is_renewal, is_oldest;
-    uint64_t n_passed;
+    uint64_t expiry_height, n_passed;
     uint64_t n_tenants, n_keys, size; /* the most while it was the oldest */
 };
 
@@ -51,9 +51,13 @@ WRAP(enum mempool_verdict, mempool_add, struct mempool *pool, const struct mempo
     if (verdict != MEMPOOL_ADDED || item->is_config || is_listed)
         return verdict;
     list->at = mem_resize(list->at, (list->n + 1) * sizeof(*list->at));
-    list->at[list->n++] =
-        (struct admitted){item->id,   item->actor,      tenant_of(&item->actor),
-                          item->cost, item->body->size, .is_renewal = item->is_renewal};
+    list->at[list->n++] = (struct admitted){item->id,
+                                            item->actor,
+                                            tenant_of(&item->actor),
+                                            item->cost,
+                                            item->body->size,
+                                            .is_renewal = item->is_renewal,
+                                            .expiry_height = item->expiry_height};
     return verdict;
 }
 
@@ -110,7 +114,7 @@ static void check_waits(const struct admitted_list *list, const struct mempool_b
 
     for (struct admitted *bundle = list->at; bundle < list->at + list->n; bundle++) {
         uint64_t n_keys = 0;
-        if (!bundle->is_oldest)
+        if (!bundle->is_oldest || bundle->expiry_height < budget->height)
             continue;
         for (const struct admitted *other = list->at; other < list->at + list->n; other++) {
             n_keys += other->is_oldest && share_tenant(other, bundle);
