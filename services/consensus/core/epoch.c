@@ -285,7 +285,8 @@ bool epoch_is_caught_up(const struct core *core)
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < core->config.set.n; i++)
-        n += core->peers[i].epoch != 0 && /* it has said where it stands */
-             core->peers[i].committed_height <= core->committed.height + CAUGHT_UP_BLOCKS;
+        n += i == core->config.self ||
+             (core->peers[i].epoch != 0 && /* it has said where it stands */
+              core->peers[i].committed_height <= core->committed.height + CAUGHT_UP_BLOCKS);
     return n >= quorum_size(core->config.set.n);
 }
