@@ -27,6 +27,8 @@
 #define HOLD_MS 300000u
 /* A chain that has not come to rest by then is stuck, or does not stop. */
 #define SETTLE_MS 5000u
+/* No status shows a proposal that is still being written or voted on. */
+#define REST_MS 1000u
 
 /* ---- the plan ---- */
 
@@ -93,14 +95,16 @@ static enum apm_err find_place(const struct invocation *invocation, bool until_r
 {
     const struct timespec pause = {0, PAUSE_NS};
     const uint64_t deadline_ms = clock_mono_ms() + SETTLE_MS;
+    const uint64_t rested_ms = clock_mono_ms() + REST_MS;
 
     for (;;) {
         struct survey *survey = NULL;
         enum apm_err err = survey_begin(invocation, &survey, error);
         if (err != APM_OK)
             return err;
-        bool is_moving = until_rest && json_flag(survey->status, "quorum_met") &&
-                         json_flag(survey->status, "has_open_block");
+        bool is_moving =
+            until_rest && json_flag(survey->status, "quorum_met") &&
+            (json_flag(survey->status, "has_open_block") || clock_mono_ms() < rested_ms);
         bool is_done =
             (!is_moving && has_executed_all(survey->status)) || clock_mono_ms() >= deadline_ms;
         if (is_done)
