@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # All hosts are lost, and only the backup of a pruned ledger is left. `node restore` and a recovery
-# bring the cluster back with its leases and higher tokens. The released programs, if
+# bring the cluster back with its leases and higher tokens. The programs before 0.3.0, if
 # RELEASED_BUILDS names them, refuse the pruned database and the backup, and change neither.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
@@ -20,6 +20,7 @@ old=$(token_of lost a)
 
 IFS=: read -ra releases <<<"${RELEASED_BUILDS-}"
 for release in "${releases[@]}"; do
+    [[ $release == 0.[12].* ]] || continue
     program=$(find "${release#*=}" -name apm2 -type f -perm -u+x | head -n 1)
     for words in 'verify-chain' 'verify-chain ledger.db' 'repair --yes' 'export ledger.db'; do
         # shellcheck disable=SC2086 # several words
