@@ -1,5 +1,5 @@
 /* Takes the place of common/pure/governance/rules.c in programs that the tests run beside the
- * real ones. Version 5 says the same as version 4. */
+ * real ones. Version 6 says the same as version 5. */
 #include "common/pure/governance/rules.h"
 
-const uint64_t rules_known = 5;
+const uint64_t rules_known = 6;

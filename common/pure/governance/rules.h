@@ -65,6 +65,13 @@
 /* From these rules on feeds carry reports of clients, and the ledger anchors them. */
 #define RULES_REPORTS 4u
 
+/* From these rules on observations merge alike in any order (observe/merge.h), and the cuts of
+ * anchors are sealed. */
+#define RULES_LAWFUL_MERGE 5u
+/* From these rules on an actor's first key is kept through its own rotations (authority/actor.h).
+ */
+#define RULES_ORIGINS 5u
+
 extern const uint64_t rules_known;
 
 #endif

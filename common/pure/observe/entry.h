@@ -23,6 +23,7 @@ enum entry_range {
     RANGE_FILE = 'f',      /* hash: `value` is the file, which `count` entries refer to */
     RANGE_HELD = 'h',      /* due time, source: stamped in the future */
     RANGE_LATE = 'l',      /* object, source: came too late */
+    RANGE_SIZE = 'n',      /* object: a set or a counter has `count` rows; only anchored */
     RANGE_POSITION = 'p',  /* feed: merged up to record `total`; never anchored */
     RANGE_SURVIVOR = 's',  /* source: exists only while a removal is applied */
     RANGE_TOMBSTONE = 't', /* a prefix of values: removed up to the stamp `total` */

@@ -27,7 +27,7 @@ const char *report_item_flaw(const struct wire_reported *item)
                    ? NULL
                    : "only a set's members can be removed by their value: give a kind such as "
                      "set:hosts";
-    if (item->op == REPORT_ADD && rule != FOLD_COUNTER)
+    if (report_op_is_amount(item->op) && rule != FOLD_COUNTER)
         return "kind: only a counter can be added to, as in counter:done";
     if (!fold_takes(item->kind, item->value))
         return "value: a counter takes whole numbers from 0 to 9223372036854775807";

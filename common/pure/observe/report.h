@@ -20,7 +20,12 @@
     "this needs version 4 of the rules: see `apm2 consensus status` and docs/upgrade.md"
 
 /* A removal without a kind is for all kinds of its id, and one with a value for a set's member. */
-enum report_op { REPORT_PUT, REPORT_ADD, REPORT_REMOVE, REPORT_OPS };
+enum report_op { REPORT_PUT, REPORT_ADD, REPORT_REMOVE, REPORT_SUBTRACT, REPORT_OPS };
+
+static inline bool report_op_is_amount(uint64_t op)
+{
+    return op == REPORT_ADD || op == REPORT_SUBTRACT;
+}
 
 const char *report_right(uint64_t op);
 /* These return what is wrong, or NULL. report_decode checks every item, but not the signature. */

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/undo_log.h"
 
 #define ACTOR_TAG "apm2/actor/1"
@@ -117,6 +118,8 @@ void actor_succeed(struct authority *authority, uint32_t from, uint32_t to, uint
     actor->successor = to;
     actor->rotated_at_ms = time_ms;
     authority->actors[to].older = from;
+    if (authority->rules >= RULES_ORIGINS)
+        authority->actors[to].origin = *actor_origin(authority, from);
     authority->n_actors--;
     mark(authority, from);
     mark(authority, to);
@@ -143,6 +146,8 @@ static void put(struct authority *authority, uint32_t slot)
         writer_bin(&writer, span_of(next->b, sizeof(next->b)));
         writer_u64(&writer, actor->rotated_at_ms);
     }
+    if (!key_is_zero(&actor->origin))
+        writer_bin(&writer, span_of(actor->origin.b, sizeof(actor->origin.b)));
     authority_put(authority, &authority->actor_table.keys[slot], &writer);
 }
 

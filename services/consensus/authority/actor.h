@@ -47,6 +47,14 @@ static inline bool actor_is_rotated(const struct authority *authority, uint32_t 
 {
     return authority->actors[slot].successor != SLOT_NONE;
 }
+/* The key from which this one descends by the actor's own rotations under RULES_ORIGINS, however
+ * many there were, or else the key itself. */
+static inline const struct key *actor_origin(const struct authority *authority, uint32_t slot)
+{
+    const struct actor *actor = &authority->actors[slot];
+
+    return key_is_zero(&actor->origin) ? &actor->key : &actor->origin;
+}
 /* The actor holds one capability more, or one less. */
 void actor_count(struct authority *authority, uint32_t slot, int change);
 /* Puts every changed actor, and forgets those that hold nothing. */

@@ -4,7 +4,7 @@
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/state_codec.h"
 
-CODEC_COVERS(struct actor, 72);
+CODEC_COVERS(struct actor, 104);
 CODEC_COVERS(struct capability, 304);
 
 /* ---- entries ---- */
@@ -18,6 +18,11 @@ static void actor_codec(struct codec *codec, struct authority *authority, uint32
     codec_slot(codec, &actor->older, authority->actor_table.n_touched);
     codec_slot(codec, &actor->successor, authority->actor_table.n_touched);
     codec_u64(codec, &actor->rotated_at_ms);
+    bool has_origin = !key_is_zero(&actor->origin);
+    if (authority->rules >= RULES_ORIGINS)
+        codec_bool(codec, &has_origin);
+    if (has_origin)
+        codec_key(codec, &actor->origin);
     if (codec_loads(codec))
         actor->first_list = SLOT_NONE; /* index_capability finds its lists again */
 }

@@ -114,6 +114,7 @@ struct search_hints {
 /* An actor exists while it holds a capability. Then its former keys are known, too. */
 struct actor {
     struct key key;
+    struct key origin; /* zero if it is `key` (actor_origin) */
     uint32_t n_capabilities;
     uint32_t older;         /* the key that this one replaced, or SLOT_NONE */
     uint32_t successor;     /* who holds what it held, SLOT_NONE: the key is in use */

@@ -243,12 +243,13 @@ def check_release(report, fixture):
         use_old_programs(report, f"{name} under rules 3", old, cluster)
         with report.check(f"{name} under rules 3: the old command meets a queue"):
             meet_a_queue(old, cluster)
-        with report.step(f"{name}: the cluster moves to rules 4"):
-            move_to_rules(cluster, 4)
-        use_old_programs(report, f"{name} under rules 4", old, cluster)
-        if fixture.is_of_0_2:
-            with report.check(f"{name} under rules 4: the old verifiers"):
-                verify_proofs(cluster, release, fixture)
+        for rules in (4, 5):
+            with report.step(f"{name}: the cluster moves to rules {rules}"):
+                move_to_rules(cluster, rules)
+            use_old_programs(report, f"{name} under rules {rules}", old, cluster)
+            if fixture.is_of_0_2:
+                with report.check(f"{name} under rules {rules}: the old verifiers"):
+                    verify_proofs(cluster, release, fixture)
         with report.check(f"{name}: the ledger verifies on every node"):
             height = cluster.wait_for_agreement(cluster.nodes)
             for node in cluster.nodes:
@@ -269,7 +270,7 @@ def check_new_cluster(report, fixture):
             (cluster.dir / "passphrase").write_text("for new keys")
             fixture.unpack(work.dir, ["programs"])
         with report.check(f"{label}: the newest rules and defaults are in force"):
-            expect_defaults(cluster, 4)
+            expect_defaults(cluster, 5)
         if fixture.is_of_0_3:
             with report.check(f"{label}: the old command reports before the first block"):
                 remote(cluster, release).run("observe", "put", "1", "--kind", "note", "--id", "a")
