@@ -3,6 +3,7 @@ unoptimised = ['-O0', '-U_FORTIFY_SOURCE']
 # Where it is installed, gold links the many test programs in half the time.
 quick_linker = get_option('b_sanitize') == 'none' ? cc.get_supported_link_arguments('-fuse-ld=gold') : []
 
+subdir('oracle/observations')
 subdir('unit')
 subdir('fuzz')
 subdir('proof')

@@ -1,0 +1,406 @@
+/* The model of observations: which items are live, and what each rule makes of those. */
+#include "tests/oracle/observations/obs_model.h"
+
+#include "common/pure/base/must.h"
+
+#include <stdlib.h>
+
+#define REPORT_MAY_LEAD_MS 10000u
+#define RECORD_MAY_LEAD_MS 500u
+#define NEVER UINT32_MAX
+
+/* ---- keeping items ---- */
+
+static void *resized(void *memory, size_t size)
+{
+    void *result = realloc(memory, size + 1);
+
+    MUST(result != NULL);
+    return result;
+}
+
+static void own(struct span *span)
+{
+    void *copy = resized(NULL, span->size);
+
+    span->data = span->size > 0 ? memcpy(copy, span->data, span->size) : copy;
+}
+
+static void disown(struct span *span)
+{
+    void *copy;
+
+    memcpy(&copy, &span->data, sizeof(copy));
+    free(copy);
+}
+
+static void each_span(struct obs_item *item, void (*visit)(struct span *))
+{
+    visit(&item->name.space);
+    visit(&item->name.id);
+    visit(&item->name.kind);
+    visit(&item->value);
+    visit(&item->instance);
+}
+
+/* Doubles an array whenever its length is a power of two. */
+static void *with_room(void *array, size_t n, size_t size)
+{
+    return (n & (n - 1)) == 0 ? resized(array, (2 * n + 1) * size) : array;
+}
+
+void obs_model_add(struct obs_model *model, const struct obs_item *item)
+{
+    struct obs_item copy = *item;
+
+    each_span(&copy, own);
+    copy.place = copy.place != 0 ? copy.place : copy.stamp;
+    model->items = with_room(model->items, model->n_items, sizeof(copy));
+    model->items[model->n_items++] = copy;
+}
+
+void obs_model_claim(struct obs_model *model, const struct obs_claim *claim)
+{
+    struct obs_claim copy = *claim;
+
+    own(&copy.space);
+    model->claims = with_room(model->claims, model->n_claims, sizeof(copy));
+    model->claims[model->n_claims++] = copy;
+}
+
+void obs_model_free(struct obs_model *model)
+{
+    for (uint32_t i = 0; i < model->n_items; i++)
+        each_span(&model->items[i], disown);
+    for (uint32_t i = 0; i < model->n_claims; i++)
+        disown(&model->claims[i].space);
+    free(model->items);
+    free(model->claims);
+    *model = (struct obs_model){0};
+}
+
+void obs_value_free(struct obs_value *value)
+{
+    free(value->parts);
+    *value = (struct obs_value){0};
+}
+
+/* ---- names ---- */
+
+static bool begins(struct span kind, const char *text)
+{
+    return kind.size >= strlen(text) && memcmp(kind.data, text, strlen(text)) == 0;
+}
+
+static bool is(struct span kind, const char *text)
+{
+    return span_eq(kind, span_of(text, strlen(text)));
+}
+
+enum obs_rule obs_rule_of(struct span kind)
+{
+    if (begins(kind, "set:") || is(kind, "EvidencePublished") || is(kind, "SessionCrashDetected"))
+        return OBS_SET;
+    if (begins(kind, "counter:"))
+        return OBS_COUNTER;
+    return begins(kind, "once:") ? OBS_ONCE : OBS_LAST;
+}
+
+bool obs_name_eq(struct obs_name a, struct obs_name b)
+{
+    return span_eq(a.id, b.id) && span_eq(a.kind, b.kind) && span_eq(a.space, b.space);
+}
+
+/* ---- which items are live ---- */
+
+struct question {
+    const struct obs_model *model;
+    const struct obs_stage *stages;
+    uint32_t n_stages;
+};
+
+static const struct obs_stage *stage_at(const struct question *q, uint32_t number)
+{
+    return &q->stages[number - 1];
+}
+
+static uint64_t bit(uint32_t node)
+{
+    return UINT64_C(1) << node;
+}
+
+static uint64_t stamp_ms(const struct obs_item *item)
+{
+    return item->stamp >> 16;
+}
+
+static bool include_an_honest_one(const struct obs_stage *stage, uint64_t nodes)
+{
+    const int f = (__builtin_popcountll(stage->validators) - 1) / 3;
+
+    return __builtin_popcountll(nodes & stage->validators) > f;
+}
+
+/* A live state has everything that the anchors before it lack. */
+static uint32_t stage_of(const struct question *q, uint32_t anchor)
+{
+    if (anchor != OBS_UNANCHORED && anchor <= q->n_stages)
+        return anchor;
+    return stage_at(q, q->n_stages)->is_live ? q->n_stages : NEVER;
+}
+
+static bool is_beyond_horizon(const struct obs_item *item, const struct obs_stage *stage)
+{
+    return stamp_ms(item) < (item->is_record ? stage->node_horizon_ms : stage->horizon_ms);
+}
+
+static uint32_t arrival(const struct question *q, const struct obs_item *item)
+{
+    const uint32_t number = stage_of(q, item->anchor);
+
+    return number == NEVER || is_beyond_horizon(item, stage_at(q, number)) ? NEVER : number;
+}
+
+/* A removal takes effect once f + 1 validators have carried it or a later one of the same target.
+ * It stays in effect if they leave afterwards. */
+static bool takes_effect(const struct question *q, const struct obs_item *removal)
+{
+    for (uint32_t number = arrival(q, removal); number <= q->n_stages; number++) {
+        uint64_t witnesses = 0;
+        for (uint32_t i = 0; i < q->model->n_items; i++) {
+            const struct obs_item *other = &q->model->items[i];
+            if (other->op == OBS_REMOVE && other->stamp >= removal->stamp &&
+                obs_name_eq(other->name, removal->name) && span_eq(other->value, removal->value) &&
+                arrival(q, other) <= number)
+                witnesses |= bit(other->carrier);
+        }
+        if (include_an_honest_one(stage_at(q, number), witnesses))
+            return true;
+    }
+    return false;
+}
+
+static bool is_aimed_at(const struct obs_item *removal, struct obs_name name)
+{
+    return span_eq(removal->name.id, name.id) && span_eq(removal->name.space, name.space) &&
+           (removal->name.kind.size == 0 || span_eq(removal->name.kind, name.kind));
+}
+
+static void strike_out(struct obs_value *value, const struct obs_item *removal)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < value->n_parts; i++) {
+        const struct obs_item *item = value->parts[i].item;
+        if (item->stamp > removal->stamp ||
+            (removal->value.size > 0 && !span_eq(removal->value, item->value)))
+            value->parts[n++] = value->parts[i];
+    }
+    value->n_parts = n;
+}
+
+static uint64_t claimants(const struct question *q, const struct obs_claim *claim, uint32_t number)
+{
+    uint64_t nodes = 0;
+
+    for (uint32_t i = 0; i < q->model->n_claims; i++) {
+        const struct obs_claim *other = &q->model->claims[i];
+        if (key_eq(&other->key, &claim->key) && key_eq(&other->origin, &claim->origin) &&
+            hash_eq(&other->accounts, &claim->accounts) && span_eq(other->space, claim->space) &&
+            stage_of(q, other->anchor) <= number)
+            nodes |= bit(other->carrier);
+    }
+    return nodes;
+}
+
+/* The first stage that knows the origin of the item's key. */
+static uint32_t attribution(const struct question *q, const struct obs_item *item,
+                            struct key *ret_origin)
+{
+    for (uint32_t number = 1; number <= q->n_stages; number++) {
+        const struct obs_stage *stage = stage_at(q, number);
+        const struct obs_claim *believed = NULL;
+        for (uint32_t i = 0; i < q->model->n_claims; i++) {
+            const struct obs_claim *claim = &q->model->claims[i];
+            if (!key_eq(&claim->key, &item->key) || !span_eq(claim->space, item->name.space))
+                continue;
+            if (include_an_honest_one(stage, claimants(q, claim, number))) {
+                believed = claim;
+                break;
+            }
+            if (stage->is_live && claim->carrier == stage->self)
+                believed = claim;
+        }
+        if (believed != NULL) {
+            *ret_origin = believed->origin;
+            return number;
+        }
+    }
+    return NEVER;
+}
+
+static bool needs_origin(const struct obs_item *item)
+{
+    return obs_rule_of(item->name.kind) == OBS_COUNTER && !key_is_zero(&item->key) &&
+           (item->op == OBS_PUT || item->has_request_id);
+}
+
+/* A write waits for its time, and for its origin if that matters. */
+static struct obs_live entry_of(const struct question *q, const struct obs_item *item)
+{
+    const uint64_t lead_ms = item->is_record ? RECORD_MAY_LEAD_MS : REPORT_MAY_LEAD_MS;
+    struct obs_live live = {item, arrival(q, item), item->origin};
+
+    if (needs_origin(item) && key_is_zero(&item->origin)) {
+        const uint32_t known = attribution(q, item, &live.origin);
+        live.stage = known > live.stage ? known : live.stage;
+    }
+    while (live.stage <= q->n_stages && stamp_ms(item) > stage_at(q, live.stage)->time_ms + lead_ms)
+        live.stage++;
+    return live;
+}
+
+static void collect_live(const struct question *q, struct obs_name name, struct obs_value *value)
+{
+    for (uint32_t i = 0; i < q->model->n_items; i++) {
+        const struct obs_item *item = &q->model->items[i];
+        if (item->op == OBS_REMOVE || !obs_name_eq(item->name, name))
+            continue;
+        value->parts = with_room(value->parts, value->n_parts, sizeof(*value->parts));
+        value->parts[value->n_parts] = entry_of(q, item);
+        value->n_parts += value->parts[value->n_parts].stage <= q->n_stages;
+    }
+    for (uint32_t i = 0; i < q->model->n_items && value->n_parts > 0; i++) {
+        const struct obs_item *item = &q->model->items[i];
+        if (item->op == OBS_REMOVE && is_aimed_at(item, name) && takes_effect(q, item))
+            strike_out(value, item);
+    }
+}
+
+/* ---- the rules: of items that compete, the one that comes first in the rule's order stays ---- */
+
+static int or_else(int order, int tie_break)
+{
+    return order != 0 ? order : tie_break;
+}
+
+static int older_first(const struct obs_item *a, const struct obs_item *b)
+{
+    return or_else(u64_cmp(a->stamp, b->stamp), memcmp(a->source.b, b->source.b, 32));
+}
+
+static int counter_order(const struct obs_item *a, const struct obs_item *b)
+{
+    const int larger_first = or_else(u64_cmp(b->amount, a->amount), older_first(b, a));
+
+    if (a->op == OBS_PUT || b->op == OBS_PUT)
+        return or_else(u64_cmp(a->op, b->op), larger_first);
+    return or_else(u64_cmp(b->stamp, a->stamp), or_else(u64_cmp(b->op, a->op), larger_first));
+}
+
+static int best_first(const void *left, const void *right)
+{
+    const struct obs_live *x = left, *y = right;
+    const struct obs_item *a = x->item, *b = y->item;
+    const int by_stage = u64_cmp(x->stage, y->stage);
+    int order = 0;
+
+    switch (obs_rule_of(a->name.kind)) {
+    case OBS_LAST:
+        order = or_else(u64_cmp(b->place, a->place), older_first(b, a));
+        break;
+    case OBS_SET:
+        order = or_else(u64_cmp(b->has_file, a->has_file), older_first(a, b));
+        break;
+    case OBS_ONCE:
+        order = or_else(by_stage, older_first(a, b));
+        break;
+    case OBS_COUNTER:
+        order = counter_order(a, b);
+        break;
+    }
+    return or_else(order, or_else(by_stage, u64_cmp(a->carrier, b->carrier)));
+}
+
+static bool are_one_total(const struct obs_live *a, const struct obs_live *b)
+{
+    const bool is_a_nodes = key_is_zero(&a->item->key) && a->item->instance.size == 0;
+
+    return key_eq(&a->origin, &b->origin) && span_eq(a->item->instance, b->item->instance) &&
+           (!is_a_nodes || a->item->carrier == b->item->carrier);
+}
+
+/* A request id is remembered only up to the horizon. */
+static bool is_repeat(const struct question *q, const struct obs_live *later,
+                      const struct obs_live *earlier)
+{
+    const struct obs_item *a = later->item, *b = earlier->item;
+
+    return a->has_request_id && b->has_request_id && a->request_id == b->request_id &&
+           a->index == b->index && key_eq(&later->origin, &earlier->origin) &&
+           (later->stage <= earlier->stage || !is_beyond_horizon(b, stage_at(q, later->stage)));
+}
+
+static bool displaces(const struct question *q, const struct obs_live *better,
+                      const struct obs_live *worse)
+{
+    const struct obs_item *a = better->item, *b = worse->item;
+    const enum obs_rule rule = obs_rule_of(a->name.kind);
+
+    if (rule != OBS_COUNTER)
+        return rule == OBS_LAST || span_eq(a->value, b->value);
+    if (a->op == OBS_PUT || b->op == OBS_PUT)
+        return a->op == b->op && are_one_total(better, worse);
+    return hash_eq(&a->source, &b->source) || is_repeat(q, better, worse);
+}
+
+static void keep_the_best(const struct question *q, struct obs_value *value)
+{
+    struct obs_live *parts = value->parts;
+
+    qsort(parts, value->n_parts, sizeof(*parts), best_first);
+    for (uint32_t worse = value->n_parts - 1; worse > 0; worse--) {
+        uint32_t better = 0;
+        while (better < worse && !displaces(q, &parts[better], &parts[worse]))
+            better++;
+        if (better == worse)
+            continue;
+        value->n_parts--;
+        memmove(&parts[worse], &parts[worse + 1], (value->n_parts - worse) * sizeof(*parts));
+    }
+}
+
+static uint64_t capped_sum(uint64_t a, uint64_t b)
+{
+    return a + b < INT64_MAX ? a + b : INT64_MAX;
+}
+
+static void add_up(struct obs_value *value)
+{
+    for (uint32_t i = 0; i < value->n_parts; i++) {
+        const struct obs_item *item = value->parts[i].item;
+        uint64_t *sum = item->op == OBS_PUT   ? &value->totals
+                        : item->op == OBS_ADD ? &value->increases
+                                              : &value->decreases;
+        *sum = capped_sum(*sum, item->amount);
+    }
+    value->count = (int64_t)capped_sum(value->increases, value->totals) - (int64_t)value->decreases;
+}
+
+struct obs_value obs_model_value(const struct obs_model *model, const struct obs_stage *stages,
+                                 uint32_t n_stages, struct obs_name name)
+{
+    const struct question q = {model, stages, n_stages};
+    struct obs_value value = {.rule = obs_rule_of(name.kind)};
+
+    MUST(n_stages > 0);
+    collect_live(&q, name, &value);
+    value.exists = value.n_parts > 0;
+    if (!value.exists)
+        return value;
+    keep_the_best(&q, &value);
+    value.is_final = value.rule == OBS_ONCE && !stage_at(&q, value.parts[0].stage)->is_live;
+    if (value.rule == OBS_COUNTER)
+        add_up(&value);
+    return value;
+}
