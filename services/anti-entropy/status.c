@@ -13,13 +13,13 @@ static void put_peer(const struct anti_entropy *entropy, uint32_t i, uint64_t no
 {
     static const char *const states[] = {
         [PULL_IDLE] = "idle", [PULL_ASKED] = "asked", [PULL_FETCHING] = "fetching"};
-    const struct strike_card *card = &entropy->exchange.strikes.peers[i];
+    const struct strike_card *card = &entropy->peers.strikes->peers[i];
 
     buf_text(body, "{\"peer\":");
-    buf_json_string(body, log_text(anti_entropy_name_of(entropy, i)));
+    buf_json_string(body, log_text(feed_roster_name_of(&entropy->roster, i)));
     buf_printf(body,
                ",\"state\":\"%s\",\"strikes\":%llu,\"last_strike\":\"%s\",\"left_alone_ms\":%llu}",
-               states[entropy->exchange.pulls[i].state], (unsigned long long)card->total,
+               states[entropy->replicator.exchange.pulls[i].state], (unsigned long long)card->total,
                strike_text(card->last),
                (unsigned long long)(card->until_ms > now_ms ? card->until_ms - now_ms : 0));
 }
@@ -37,11 +37,11 @@ static void put_catch_up(const struct catch_up *run, struct buf *body)
 /* How far this node's own records reach into the future: its clock was ahead. */
 static uint64_t stamped_ahead_ms(const struct anti_entropy *entropy)
 {
-    const char *self = anti_entropy_name_of(entropy, entropy->self);
+    const char *self = feed_roster_name_of(&entropy->roster, entropy->roster.self);
     uint64_t now_ms = clock_wall_ms() + HLC_AHEAD_MAX_MS, newest_ms = now_ms;
 
-    for (uint32_t i = 0; i < entropy->exchange.feeds.n; i++) {
-        const struct feed *feed = entropy->exchange.feeds.by_id[i];
+    for (uint32_t i = 0; i < entropy->replicator.exchange.feeds.n; i++) {
+        const struct feed *feed = entropy->replicator.exchange.feeds.by_id[i];
         if (strcmp(feed->author, self) == 0 && feed_hlc_ms(feed->durable_hlc) > newest_ms)
             newest_ms = feed_hlc_ms(feed->durable_hlc);
     }
@@ -62,12 +62,12 @@ static void put_full_shares(const struct anti_entropy *entropy, struct buf *body
     uint32_t n = 0;
 
     buf_text(body, ",\"full_shares\":[");
-    for (uint32_t i = 0; i < entropy->members.members.n; i++) {
+    for (uint32_t i = 0; i < entropy->roster.members.members.n; i++) {
         for (enum feed_share share = 0; share < SHARE_END; share++) {
-            if (!anti_entropy_is_share_full(entropy, i, share))
+            if (!shares_is_full(&entropy->shares, i, share))
                 continue;
             buf_text(body, n++ > 0 ? ",{\"author\":" : "{\"author\":");
-            buf_json_string(body, log_text(anti_entropy_name_of(entropy, i)));
+            buf_json_string(body, log_text(feed_roster_name_of(&entropy->roster, i)));
             buf_printf(body, ",\"share\":\"%s\"}", feed_share_name(share));
         }
     }
@@ -97,10 +97,11 @@ static void put_forked(const struct feeds *feeds, struct buf *body)
 static enum apm_err query_status(void *state, struct span args, struct buf *ret_body)
 {
     struct anti_entropy *entropy = state;
-    const struct anti_entropy_counts *counts = &entropy->counts;
+    const struct traffic *counts = &entropy->peers.counts;
     uint64_t now_ms = clock_mono_ms();
     uint32_t n_feeds = 0;
-    const struct feed_position *positions = feeds_positions(&entropy->exchange.feeds, &n_feeds);
+    const struct feed_position *positions =
+        feeds_positions(&entropy->replicator.exchange.feeds, &n_feeds);
     uint64_t n_records = 0;
     struct hash digest = feed_digest(positions, n_feeds);
     struct hash_text digest_text = hash_to_text(&digest);
@@ -109,15 +110,16 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
     for (uint32_t i = 0; i < n_feeds; i++)
         n_records += positions[i].size;
     buf_text(ret_body, "{\"node\":");
-    buf_json_string(ret_body, log_text(anti_entropy_name_of(entropy, entropy->self)));
+    buf_json_string(ret_body,
+                    log_text(feed_roster_name_of(&entropy->roster, entropy->roster.self)));
     buf_printf(ret_body,
                ",\"feeds\":%u,\"records\":%llu,\"digest\":\"%s\",\"records_in\":%llu,"
                "\"records_out\":%llu,\"bytes_in\":%llu,\"bytes_out\":%llu,\"peers\":[",
                n_feeds, (unsigned long long)n_records, digest_text.text,
                (unsigned long long)counts->records_in, (unsigned long long)counts->records_out,
                (unsigned long long)counts->bytes_in, (unsigned long long)counts->bytes_out);
-    for (uint32_t i = 0, n = 0; i < entropy->members.members.n; i++) {
-        if (i == entropy->self)
+    for (uint32_t i = 0, n = 0; i < entropy->roster.members.members.n; i++) {
+        if (i == entropy->roster.self)
             continue;
         buf_text(ret_body, n++ > 0 ? "," : "");
         put_peer(entropy, i, now_ms, ret_body);
@@ -126,9 +128,9 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
                (unsigned long long)stamped_ahead_ms(entropy),
                (unsigned long long)entropy->audit.n_damaged,
                entropy->audit.damaged != NULL ? "true" : "false");
-    put_forked(&entropy->exchange.feeds, ret_body);
+    put_forked(&entropy->replicator.exchange.feeds, ret_body);
     buf_text(ret_body, ",\"share_full\":");
-    buf_json_string(ret_body, log_text(author_beyond_share(&entropy->exchange.feeds)));
+    buf_json_string(ret_body, log_text(author_beyond_share(&entropy->replicator.exchange.feeds)));
     put_full_shares(entropy, ret_body);
     if (entropy->link.status_json != NULL)
         buf_printf(ret_body, ",\"anchor\":%s", entropy->link.status_json);
@@ -140,7 +142,7 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
 
 static enum apm_err query_namespaces(void *state, struct span args, struct buf *ret_body)
 {
-    const struct ledger *ledgers = ((const struct anti_entropy *)state)->ledgers;
+    const struct ledger *ledgers = ((const struct anti_entropy *)state)->roster.ledgers;
 
     (void)args;
     buf_text(ret_body, "{\"namespaces\":[");
@@ -152,12 +154,32 @@ static enum apm_err query_namespaces(void *state, struct span args, struct buf *
     return APM_OK;
 }
 
+static void query_observations(void *state, uint64_t ticket, struct span args)
+{
+    relayed_query(&((struct anti_entropy *)state)->relayed, ticket, args);
+}
+
+static void query_diff(void *state, uint64_t ticket, struct span args)
+{
+    ledger_diff_begin(&((struct anti_entropy *)state)->diff, ticket, args);
+}
+
+static void query_copy(void *state, uint64_t ticket, struct span args)
+{
+    ledger_copy_begin(&((struct anti_entropy *)state)->copy, ticket, args);
+}
+
+static void query_registry(void *state, uint64_t ticket, struct span args)
+{
+    registry_relay_begin(&((struct anti_entropy *)state)->relay, ticket, args);
+}
+
 const struct admin_query anti_entropy_queries[] = {
     {"status", "feeds, records and peers", query_status, NULL},
-    {"observations", "values, conflicts and proofs of the merged state", NULL, relayed_query},
-    {"diff", "compares the ledger with a peer's", NULL, ledger_diff_begin},
-    {"copy", "whether a peer has a range of blocks intact", NULL, ledger_copy_begin},
+    {"observations", "values, conflicts and proofs of the merged state", NULL, query_observations},
+    {"diff", "compares the ledger with a peer's", NULL, query_diff},
+    {"copy", "whether a peer has a range of blocks intact", NULL, query_copy},
     {"namespaces", "the names of the ledgers that `diff` compares", query_namespaces, NULL},
-    {"registry", "asks the schema registry of a peer", NULL, registry_relay_begin},
+    {"registry", "asks the schema registry of a peer", NULL, query_registry},
     {NULL, NULL, NULL, NULL},
 };

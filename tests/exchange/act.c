@@ -1,4 +1,4 @@
-/* What services/anti-entropy/act.c and setup.c do, with fakes. */
+/* What services/anti-entropy/replication/replicator.c and setup.c do, with fakes. */
 #include "tests/exchange/world.h"
 
 #include <stdlib.h>
@@ -38,7 +38,7 @@ void node_start(struct world *world, struct node *node)
     for (uint32_t i = 0; i < world->n; i++)
         config.authors[i] =
             (struct exchange_author){world_text(world->nodes[i].name), world->nodes[i].key};
-    config.has_reports = node->keeping != NULL;
+    config.has_reports = node->hosting != NULL;
     config.seed = rng_next(&world->rng);
     node->exchange = calloc(1, sizeof(*node->exchange));
     MUST(node->exchange != NULL);
@@ -48,12 +48,12 @@ void node_start(struct world *world, struct node *node)
     node->life++;
     node->n_writing = 0;
     node->written_ms = 0;
-    keepers_start(node);
+    mergers_start(node);
 }
 
 void node_stop(struct node *node)
 {
-    keepers_stop(node);
+    mergers_stop(node);
     free(node->exchange);
     node->exchange = NULL;
 }
@@ -92,7 +92,7 @@ static void on_written(struct world *world, struct node *node, const struct even
     input.written.edge = &event->edge;
     input.written.head = span_of(event->head, event->head_size);
     node_step(world, node, &input);
-    keepers_feed(node, feed);
+    mergers_feed(node, feed);
 }
 
 /* ---- reading ---- */
@@ -172,7 +172,7 @@ static void act(struct world *world, struct node *node, struct exchange_action *
         check_accusation(world, node, action->peer, action->accuse.reason);
         break;
     case EXCHANGE_DO_FORK:
-        keepers_feed(node, action->feed);
+        mergers_feed(node, action->feed);
         if (!check_is_fork(world, action->feed))
             world_fail(world, "%s says that %s forked", node->name, action->feed->author);
         break;
@@ -221,9 +221,9 @@ static void on_message(struct world *world, struct node *node, const struct even
         return;
     }
     if (message.id >= WIRE_anchor_call && message.id <= WIRE_entries) {
-        keepers_tell(node, &(struct note){.kind = NOTE_PEER,
-                                          .number = event->from,
-                                          .bytes = span_of(event->bytes, event->size)});
+        mergers_tell(
+            node, &(struct to_worker){.kind = TO_WORKER_PEER,
+                                      .peer = {event->from, span_of(event->bytes, event->size)}});
         return;
     }
     switch ((unsigned)message.id) {
@@ -252,8 +252,8 @@ void node_on_event(struct world *world, struct node *node, const struct event *e
         on_message(world, node, event);
     else if (event->kind == EVENT_WRITTEN)
         on_written(world, node, event);
-    else if (event->kind == EVENT_NOTE)
-        keepers_on_note(node, event);
+    else if (event->kind == EVENT_TO_LOOP)
+        mergers_on_message(node, event);
     else
         on_read(world, node, event);
 }

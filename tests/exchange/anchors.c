@@ -29,7 +29,7 @@ struct sent_report {
 
 struct scene {
     struct anchor_copy ledger;
-    struct keeping keepings[NODES_MAX];
+    struct hosting hostings[NODES_MAX];
     uint32_t n_jobs, n_reports;
     struct sent_report reports[3 * JOBS];
     struct writing {
@@ -114,11 +114,11 @@ static void tick(struct world *world, struct scene *scene)
         if (world->nodes[i].exchange == NULL)
             continue;
         carry(world, scene, &world->nodes[i]);
-        keepers_turn(&world->nodes[i]);
+        mergers_turn(&world->nodes[i]);
     }
 }
 
-static bool find(struct keeper *keeper, uint32_t job, const char *kind,
+static bool find(struct merger *merger, uint32_t job, const char *kind,
                  struct wire_state_entry *ret_entry)
 {
     const struct wire_state_entry names = {
@@ -127,27 +127,27 @@ static bool find(struct keeper *keeper, uint32_t job, const char *kind,
 
     entry_key_object(&key, RANGE_VALUE, &names);
     entry_key_byte(&key, PART_WINNER);
-    return cache_get(&keeper->live, entry_key_span(&key), ret_entry);
+    return cache_get(&merger->state.live, entry_key_span(&key), ret_entry);
 }
 
 static void check(struct world *world, const struct scene *scene, const struct node *node)
 {
-    struct keeper *keeper = node->keeping->keeper;
+    struct merger *merger = node->hosting->merger;
     struct wire_state_entry entry = {.total = 0};
 
-    if (!find(keeper, JOBS, "counter:jobs", &entry) || entry.total != JOBS)
+    if (!find(merger, JOBS, "counter:jobs", &entry) || entry.total != JOBS)
         world_fail(world, "%s counts %" PRIu64 " of %u additions", node->name, entry.total, JOBS);
     for (uint32_t job = 0; job < JOBS; job++) {
-        const bool is_there = find(keeper, job, "Job", &entry);
+        const bool is_there = find(merger, job, "Job", &entry);
         if (job % 2 == 0 && is_there)
             world_fail(world, "the removed job %u is back on %s", job, node->name);
         if (job % 2 == 1 && (!is_there || entry.anchor == 0))
             world_fail(world, "job %u is not anchored on %s", job, node->name);
     }
-    if (!hash_eq(&keeper->base.id, &scene->ledger.is.manifest))
+    if (!hash_eq(&merger->state.base.id, &scene->ledger.is.manifest))
         world_fail(world, "%s lacks the state of the newest anchor", node->name);
-    for (uint32_t i = 0; i < keeper->n_feeds; i++)
-        if (keeper->feeds[i]->fork_at != 0)
+    for (uint32_t i = 0; i < merger->state.n_feeds; i++)
+        if (merger->state.feeds[i]->fork_at != 0)
             world_fail(world, "a fork is not settled on %s", node->name);
 }
 
@@ -161,12 +161,12 @@ static void set_up(struct world *world, struct scene *scene)
     for (uint32_t i = 0; i < world->n; i++) {
         node_stop(&world->nodes[i]);
         shelf_release(&world->nodes[i].shelf);
-        scene->keepings[i] =
-            (struct keeping){.world = world,
+        scene->hostings[i] =
+            (struct hosting){.world = world,
                              .tables = {.node = &world->nodes[i], .prunes = prunes},
                              .ledger = &scene->ledger};
-        buf_init(&scene->keepings[i].tables.manifest, MIB);
-        world->nodes[i].keeping = &scene->keepings[i];
+        buf_init(&scene->hostings[i].tables.manifest, MIB);
+        world->nodes[i].hosting = &scene->hostings[i];
     }
     liar->lies = 1u << (rng_chance(&world->rng, 300) ? LIE_WITHHOLDS : LIE_FORKS);
     if (liar->lies == 1u << LIE_FORKS)
@@ -188,9 +188,9 @@ void anchors_run(struct world *world)
     for (uint32_t i = 0; i < world->n; i++) {
         if (world->nodes[i].lies == 0 && world->failure[0] == '\0')
             check(world, scene, &world->nodes[i]);
-        keepers_stop(&world->nodes[i]);
-        tables_release(&scene->keepings[i].tables);
-        world->nodes[i].keeping = NULL;
+        mergers_stop(&world->nodes[i]);
+        tables_release(&scene->hostings[i].tables);
+        world->nodes[i].hosting = NULL;
     }
     buf_release(&scene->ledger.bytes);
     free(scene);

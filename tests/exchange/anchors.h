@@ -1,15 +1,15 @@
 /*
- * anchors - the world with the shipped keepers, a ledger of one anchor, and clients that report.
+ * anchors - the world with the shipped mergers, a ledger of one anchor, and clients that report.
  */
 #ifndef APM2_TESTS_EXCHANGE_ANCHORS_H
 #define APM2_TESTS_EXCHANGE_ANCHORS_H
 
-#include "services/anti-entropy/keeper/keeper.h"
+#include "services/anti-entropy/worker/merger.h"
 #include "tests/exchange/world.h"
 
 #define ROWS_MAX 4096u
 
-/* tables.c: a keeper's database. It survives crashes, which come only between turns. */
+/* tables.c: a merger's database. It survives crashes, which come only between turns. */
 struct tables {
     struct node *node;
     bool prunes; /* anchored records are no longer served */
@@ -27,21 +27,21 @@ struct tables {
 };
 void tables_release(struct tables *tables);
 
-struct keeping {
+struct hosting {
     struct world *world;
     struct tables tables;
-    struct keeper *keeper; /* NULL: down */
+    struct merger *merger; /* NULL: down */
     struct anchor_copy *ledger;
     uint64_t due_ms;
 };
 
-/* keepers.c: what keeper_link.c and consensus do. Without `node->keeping`, nothing. */
-void keepers_start(struct node *node);
-void keepers_stop(struct node *node);
-void keepers_tell(struct node *node, const struct note *note);
-void keepers_feed(struct node *node, const struct feed *feed);
-void keepers_on_note(struct node *node, const struct event *event);
-void keepers_turn(struct node *node);
+/* mergers.c: what link/worker_link.c and consensus do. Without `node->hosting`, nothing. */
+void mergers_start(struct node *node);
+void mergers_stop(struct node *node);
+void mergers_tell(struct node *node, const struct to_worker *message);
+void mergers_feed(struct node *node, const struct feed *feed);
+void mergers_on_message(struct node *node, const struct event *event);
+void mergers_turn(struct node *node);
 
 /* anchors.c: the whole run, with its checks. */
 void anchors_run(struct world *world);

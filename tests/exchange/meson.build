@@ -1,7 +1,7 @@
-# The exchange of observations in a fake world: the shipped core and keeper.
+# The exchange of observations in a fake world: the shipped core and merger.
 exchange_sim = executable('exchange_sim',
   'exchange_sim.c', 'act.c', 'check.c', 'liar.c', 'observe.c', 'shelf.c', 'world.c',
-  'anchors.c', 'keepers.c', 'tables.c',
-  include_directories: root_inc, dependencies: entropy_keeper_dep)
+  'anchors.c', 'mergers.c', 'tables.c',
+  include_directories: root_inc, dependencies: entropy_parts_dep)
 test('exchange sim', exchange_sim, args: ['1', '100'], suite: 'sim', timeout: 120)
 test('anchor sim', exchange_sim, args: ['--anchors', '1', '10'], suite: 'sim', timeout: 120)

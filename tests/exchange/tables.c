@@ -1,4 +1,4 @@
-/* services/anti-entropy/keeper/tables.h in memory, with small pages. */
+/* services/anti-entropy/store/tables.h in memory, with small pages. */
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"

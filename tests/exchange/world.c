@@ -190,7 +190,7 @@ static void happen(struct world *world, const struct event *event)
     case EVENT_MESSAGE:
     case EVENT_WRITTEN:
     case EVENT_READ:
-    case EVENT_NOTE:
+    case EVENT_TO_LOOP:
         if (node->exchange != NULL && event->life == node->life)
             node_on_event(world, node, event);
     }

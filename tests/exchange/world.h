@@ -45,7 +45,7 @@ struct node {
     struct exchange *exchange; /* NULL: down */
     struct shelf shelf;        /* its database */
     bool was_restored;         /* from a backup, at least once */
-    struct keeping *keeping;   /* NULL: a world without anchors */
+    struct hosting *hosting;   /* NULL: a world without anchors */
     uint64_t n_sent, bytes_sent;
 };
 
@@ -53,7 +53,7 @@ enum happening {
     EVENT_MESSAGE,
     EVENT_WRITTEN,
     EVENT_READ,
-    EVENT_NOTE,
+    EVENT_TO_LOOP,
     EVENT_OBSERVE,
     EVENT_FAULT,
     EVENT_START
@@ -64,11 +64,10 @@ struct event {
     uint64_t at_ms;
     uint64_t order; /* among those of one moment */
     uint32_t node, life, from;
-    uint32_t note; /* the kind of a keeper's note */
     struct hash feed;
     uint64_t seq;
     struct feed_edge edge;
-    uint8_t *bytes; /* a message, or a chunk's records */
+    uint8_t *bytes; /* a frame, a chunk's records, or a copied struct to_loop */
     size_t size;
     uint8_t head[FEED_HEAD_BYTES_MAX];
     size_t head_size;

@@ -100,7 +100,7 @@ static enum apm_err audit(uint64_t seq)
     const struct store_chunk_reader reader = {NULL, on_audited, never_held};
 
     is_audited = false;
-    ck_assert_int_eq(store_read_chunk(store, &id, seq, &reader), APM_OK);
+    ck_assert_int_eq(feed_store_read_chunk(store, &id, seq, &reader), APM_OK);
     turn_until(&is_audited);
     ck_assert(is_audited);
     return audit_err;

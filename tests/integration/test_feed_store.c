@@ -54,7 +54,7 @@ static void list(uint64_t after, uint64_t limit)
 
     is_read = false;
     n_records = 0;
-    ck_assert_int_eq(store_list(store, &filter, &reader), APM_OK);
+    ck_assert_int_eq(feed_store_list(store, &filter, &reader), APM_OK);
     turn_until(&is_read);
     ck_assert_int_eq(read_err, APM_OK);
 }
@@ -65,7 +65,7 @@ static void chunk(uint64_t from)
     const struct store_chunk_reader reader = {NULL, on_chunk, NULL};
 
     is_read = false;
-    ck_assert_int_eq(store_read_chunk(store, &id, from, &reader), APM_OK);
+    ck_assert_int_eq(feed_store_read_chunk(store, &id, from, &reader), APM_OK);
     turn_until(&is_read);
 }
 
@@ -77,7 +77,7 @@ START_TEST(what_was_put_is_listed_and_served)
     put_start(10);
     put_start(40);
     wait_done(3);
-    ck_assert_uint_eq(store_arrived(store), 40);
+    ck_assert_uint_eq(feed_store_arrived(store), 40);
     list(0, 25);
     ck_assert_uint_eq(n_records, 25);
     list(last_arrival, 25);
@@ -97,11 +97,11 @@ START_TEST(another_process_finds_it_and_this_one_is_fenced)
 {
     put_start(10);
     wait_done(1);
-    store_destroy(&store);
+    feed_store_destroy(&store);
     open_store();
     ck_assert_uint_eq(n_feeds_loaded, 1);
     ck_assert_uint_eq(loaded_size, 10);
-    ck_assert_uint_eq(store_arrived(store), 10);
+    ck_assert_uint_eq(feed_store_arrived(store), 10);
     pg_exec(&pg, "feeds", "UPDATE fence SET epoch = epoch + 1 WHERE service = 'apm2-anti-entropy'",
             NULL);
     put_start(20);
@@ -144,7 +144,7 @@ START_TEST(a_forgotten_feed_is_written_anew)
     feed_forget(&feeds, feeds.by_id[0]);
     struct batch *reset = batch_of_change(BATCH_RESET, feeds.by_id[0]);
     reset->done = on_reset;
-    store_put(store, reset);
+    feed_store_put(store, reset);
     put_start(40);
     wait_done(2);
     ck_assert_int_eq(pg_number(&pg, "feeds", "SELECT count(*) FROM feed_record"), 40);

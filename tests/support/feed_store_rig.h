@@ -12,14 +12,14 @@
 
 #include "common/platform/db/migrate.h"
 #include "common/platform/os/clock.h"
-#include "services/anti-entropy/store.h"
+#include "services/anti-entropy/store/store.h"
 
 #define PATIENCE_MS 20000u
 
 static struct pg pg;
 static char conninfo[160];
 static struct loop *loop;
-static struct store *store;
+static struct feed_store *store;
 static struct feeds feeds;
 static struct feed_sample sample;
 static bool is_loaded;
@@ -81,9 +81,9 @@ static inline void open_store(void)
     is_loaded = false;
     n_feeds_loaded = 0;
     loaded_size = 0;
-    store = store_new(&config, &events);
+    store = feed_store_new(&config, &events);
     turn_until(&is_loaded);
-    while (!store_is_up(store) && failure == APM_OK && clock_mono_ms() < until_ms)
+    while (!feed_store_is_up(store) && failure == APM_OK && clock_mono_ms() < until_ms)
         loop_turn(loop, 50);
 }
 
@@ -99,12 +99,12 @@ static inline void fixture(void)
     loop_block_signals();
     loop = loop_new();
     open_store();
-    ck_assert(store_is_up(store));
+    ck_assert(feed_store_is_up(store));
 }
 
 static inline void clear(void)
 {
-    store_destroy(&store);
+    feed_store_destroy(&store);
     loop_destroy(&loop);
 }
 
@@ -121,7 +121,7 @@ static inline void put_start(uint32_t end)
     batch->edge = feed->edge = sample.edges[end];
     batch->head_size = sample_head(&sample, end, batch->head);
     batch->done = on_done;
-    store_put(store, batch);
+    feed_store_put(store, batch);
 }
 
 static inline void wait_done(uint32_t n)

@@ -131,7 +131,7 @@ static void send_chunk(struct exchange *exchange, uint32_t to)
         serving->at++;
 }
 
-void answer_read(struct exchange *exchange)
+void answer_take_read(struct exchange *exchange)
 {
     uint32_t to = exchange->input->from;
     struct serving *serving = &exchange->servings[to];

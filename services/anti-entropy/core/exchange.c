@@ -233,7 +233,7 @@ void exchange_step(struct exchange *exchange, const struct exchange_input *input
         on_written(exchange);
         break;
     case EXCHANGE_READ:
-        answer_read(exchange);
+        answer_take_read(exchange);
         break;
     case EXCHANGE_IMPORT:
         believe_import(exchange, input->chunk);

@@ -68,7 +68,7 @@ enum dispute_verdict dispute_take(struct exchange *exchange, struct dispute *dis
 
 void answer_digest(struct exchange *exchange, const struct wire_digest *digest);
 void answer_want(struct exchange *exchange, const struct wire_want *want);
-void answer_read(struct exchange *exchange);
+void answer_take_read(struct exchange *exchange);
 /* This node's own heads, to everybody: it saves the others a question. */
 void answer_unasked(struct exchange *exchange);
 

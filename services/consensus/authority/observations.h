@@ -2,7 +2,7 @@
  * observations - the newest anchor of the observations, and who may report.
  *
  * Pure. Execution checks only who has signed an anchor, and that it follows the last one. Each
- * signer has computed the anchored state itself (services/anti-entropy/keeper).
+ * signer has computed the anchored state itself (services/anti-entropy/anchor).
  */
 #ifndef APM2_AUTHORITY_OBSERVATIONS_H
 #define APM2_AUTHORITY_OBSERVATIONS_H

@@ -1,5 +1,5 @@
 /* hour_tally: what is older than an hour, or lies in the future, does not count. */
-#include "services/anti-entropy/hour_tally.h"
+#include "services/anti-entropy/replication/hour_tally.h"
 #include "tests/support/unit.h"
 
 static uint64_t at_minute(uint64_t minute)

@@ -6,12 +6,12 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/fetch/planner.h"
-#include "services/anti-entropy/anti_entropy.h"
+#include "services/anti-entropy/blocks/range.h"
 
 enum { GREEDY = 1, HONEST = 2 };
 
 static const uint8_t proposal[RANGE_ANSWER_READ_MAX];
-static struct anti_entropy server;
+static struct range_server server;
 static struct store_block_reader reads[STORE_READS_MAX]; /* under way, oldest first */
 static uint32_t n_reads;
 static uint64_t n_asked[VALIDATORS_MAX], n_answered[VALIDATORS_MAX], last_answered[VALIDATORS_MAX];
@@ -23,12 +23,11 @@ uint64_t clock_mono_ms(void)
     return time_ms;
 }
 
-bool anti_entropy_send(struct anti_entropy *entropy, uint32_t to, enum wire_id id,
-                       const void *message)
+bool data_peers_send(struct data_peers *peers, uint32_t to, enum wire_id id, const void *message)
 {
     const struct wire_range *range = message;
 
-    (void)entropy;
+    (void)peers;
     if (id == WIRE_pruned) {
         told_floor = ((const struct wire_pruned *)message)->floor;
         return true;
@@ -39,13 +38,19 @@ bool anti_entropy_send(struct anti_entropy *entropy, uint32_t to, enum wire_id i
     return true;
 }
 
-void anti_entropy_count_out(struct anti_entropy *entropy, uint64_t bytes)
+void data_peers_count_out(struct data_peers *peers, uint64_t bytes)
 {
-    (void)entropy, (void)bytes;
+    (void)peers, (void)bytes;
 }
 
-enum apm_err store_read_range(struct store *store, const struct store_range *range,
-                              const struct store_block_reader *reader)
+bool feed_store_is_loaded(const struct feed_store *store)
+{
+    (void)store;
+    return true;
+}
+
+enum apm_err feed_store_read_range(struct feed_store *store, const struct store_range *range,
+                                   const struct store_block_reader *reader)
 {
     (void)store, (void)range;
     if (store_err == APM_OK)
@@ -53,7 +58,8 @@ enum apm_err store_read_range(struct store *store, const struct store_range *ran
     return store_err;
 }
 
-enum apm_err store_read_floor(struct store *store, const struct store_ledger_reader *reader)
+enum apm_err feed_store_read_floor(struct feed_store *store,
+                                   const struct store_ledger_reader *reader)
 {
     (void)store;
     reader->floor(reader->context, APM_OK, &floor_height);
@@ -66,7 +72,6 @@ static void fixture(void)
     memset(n_asked, 0, sizeof(n_asked));
     memset(n_answered, 0, sizeof(n_answered));
     memset(last_answered, 0, sizeof(last_answered));
-    server.is_loaded = true;
     n_reads = 0;
     floor_height = told_floor = 0;
     store_err = APM_OK;
@@ -76,10 +81,10 @@ static void fixture(void)
 static void ask(uint32_t peer, uint32_t times)
 {
     for (uint32_t i = 0; i < times; i++)
-        on_range_request(&server, peer,
-                         &(struct wire_range_request){.request = ++n_asked[peer],
-                                                      .from_height = 1,
-                                                      .max_blocks = RANGE_BLOCKS_MAX});
+        range_on_range_request(&server, peer,
+                               &(struct wire_range_request){.request = ++n_asked[peer],
+                                                            .from_height = 1,
+                                                            .max_blocks = RANGE_BLOCKS_MAX});
 }
 
 /* As the loop does, if nothing else wakes it. */

@@ -1,0 +1,274 @@
+#include "services/anti-entropy/link/worker_link.h"
+
+#include <poll.h>
+#include <stdlib.h>
+
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/event/approval.h"
+#include "common/pure/governance/rules.h"
+
+#define CONFIG_MS 500u
+/* Of an anchor's event beside the feeds of its cut, and for each validator. */
+#define ANCHOR_BYTES 512u
+#define SIGNER_BYTES (APPROVAL_BYTES + sizeof(uint64_t))
+
+_Static_assert(GENESIS_SCHEMAS_MAX <= WORKER_SCHEMAS_MAX, "the worker knows all of them");
+
+/* ---- to the worker ---- */
+
+void worker_link_pass(struct worker_link *link, uint32_t from, struct span frame)
+{
+    channel_to_worker(link->channel,
+                      &(struct to_worker){.kind = TO_WORKER_PEER, .peer = {from, frame}});
+}
+
+static void on_consensus(void *link, struct span frame)
+{
+    channel_to_worker(((struct worker_link *)link)->channel,
+                      &(struct to_worker){.kind = TO_WORKER_CONSENSUS, .consensus = frame});
+}
+
+static void read_settings(const struct worker_link *link, struct worker_config *config)
+{
+    const struct conf *conf = link->env->conf;
+    const struct retention retention = conf_retention(conf, SETTING_observation_retention);
+
+    config->interval_ms = conf_ms(conf, SETTING_anchor_interval);
+    config->horizon_ms = conf_ms(conf, SETTING_observation_horizon);
+    config->share = conf_bytes(conf, SETTING_author_share);
+    config->quota = conf_bytes(conf, SETTING_observation_quota);
+    if (link->roster->genesis->rules_version < RULES_REPORTS &&
+        strcmp(conf_origin(conf, SETTING_observation_retention), "default") == 0)
+        return;
+    config->keep_ms = retention.ms;
+    config->keep_bytes = retention.bytes;
+}
+
+static void tell_config(struct worker_link *link)
+{
+    const struct membership *members = &link->roster->members.members;
+    const struct genesis *genesis = link->roster->genesis;
+    const uint64_t event_max = genesis_bundle_limits(genesis).event_bytes_max,
+                   fixed = ANCHOR_BYTES + members->n * SIGNER_BYTES;
+    const uint64_t room = event_max < EVENT_CUT_MAX ? event_max : EVENT_CUT_MAX;
+    struct worker_config *config = mem_new(1, sizeof(*config));
+
+    config->chain = genesis->chain;
+    config->self = link->roster->self;
+    config->rules = members->set.rules;
+    config->has_anchors = feed_roster_has_reports(link->roster);
+    config->feed_keys = members->ever;
+    config->cut_bytes_max = room > fixed ? room - fixed : 0;
+    config->fence = feed_store_fence(link->store);
+    for (; config->n < members->n; config->n++) {
+        const struct card *card = &members->cards[config->n];
+        mark_put(config->validators, config->n, mark_of(log_text(card->id)));
+        config->signers[config->n] = card->key;
+        feed_keys_add(&config->feed_keys, card->id, &card->feed);
+    }
+    for (; config->n_founders < genesis->n_validators; config->n_founders++)
+        mark_put(config->founders, config->n_founders,
+                 mark_of(log_text(genesis->cards[config->n_founders].id)));
+    for (; config->n_schemas < genesis->n_schemas; config->n_schemas++)
+        config->schemas[config->n_schemas] = genesis->schemas[config->n_schemas].digest;
+    read_settings(link, config);
+    const struct span bytes = span_of(config, sizeof(*config));
+    if (!span_eq(bytes, span_of(&link->config, bytes.size))) {
+        memcpy(&link->config, config, sizeof(*config));
+        channel_to_worker(link->channel,
+                          &(struct to_worker){.kind = TO_WORKER_CONFIG, .config = config});
+    }
+    free(config);
+}
+
+void worker_link_turn(struct worker_link *link, uint64_t now_ms)
+{
+    const uint64_t news_ms = link->status.news_ms;
+
+    if (now_ms < link->config_ms)
+        return;
+    link->config_ms = now_ms + CONFIG_MS;
+    tell_config(link);
+    metric_set(link->env->metrics, METRIC_unanchored,
+               news_ms != 0 && now_ms > news_ms ? (double)(now_ms - news_ms) / 1000 : 0);
+}
+
+/* ---- from the worker ---- */
+
+static void align(struct worker_link *link, struct alignment alignment, struct span other_head)
+{
+    struct feed *feed = exchange_align(&link->replicator->exchange, &alignment);
+
+    if (feed == NULL)
+        return;
+    if (alignment.move == ALIGN_FORKED) {
+        replicator_report_fork(link->replicator, feed, other_head);
+        return;
+    }
+    LOG_INFO(alignment.move == ALIGN_RETIRE ? "feed_retired" : "feed_follows_anchor",
+             F_STR("author", feed->author), F_STR("namespace", feed->space),
+             F_U64("had", alignment.size), F_U64("size", feed->durable.size));
+    feed_audit_leave(link->audit, feed);
+    feed->is_frozen = alignment.move == ALIGN_RETIRE;
+    if (alignment.move == ALIGN_JUMP)
+        replicator_amend(link->replicator, BATCH_GAP, NULL);
+    replicator_amend(link->replicator, alignment.move == ALIGN_RETIRE ? BATCH_RETIRE : BATCH_RESET,
+                     feed);
+}
+
+static void take_floor(struct worker_link *link, const struct raised_floor *floor)
+{
+    struct feed *feed = feeds_find(&link->replicator->exchange.feeds, &floor->feed);
+    struct wire_feed_head head;
+
+    feed_store_note_dropped(link->store, floor->arrival);
+    if (feed != NULL && feed_head_decode(floor->head, &head) == FEED_OK &&
+        head.size > feed->floor.tree.n)
+        (void)feed_edge_decode(head.size, head.hlc_max, floor->edge, &feed->floor);
+}
+
+static void take_freed(struct worker_link *link, const struct freed_history *freed)
+{
+    struct feed *feed = feeds_find(&link->replicator->exchange.feeds, &freed->feed);
+
+    if (feed == NULL)
+        return;
+    relayed_forgive(link->relayed, feed, freed->bytes);
+    feed->bytes -= freed->bytes < feed->bytes ? freed->bytes : feed->bytes;
+}
+
+static void take_status(struct worker_link *link, const struct worker_status *figures,
+                        struct span json)
+{
+    link->status = *figures;
+    memcpy(link->replicator->exchange.feeds.loads, link->status.loads, sizeof(link->status.loads));
+    free(link->status_json);
+    link->status_json = mem_printf("%.*s", (int)json.size, (const char *)json.data);
+    metric_set(link->env->metrics, METRIC_anchor_number, (double)link->status.anchor);
+    metric_set(link->env->metrics, METRIC_late_observations, (double)link->status.n_late);
+}
+
+static void import(struct worker_link *link, struct span chunks)
+{
+    struct reader reader = reader_of(chunks);
+    struct wire_chunk chunk;
+
+    while (reader.verdict == WIRE_OK && !reader_is_done(&reader)) {
+        if (wire_decode_as(WIRE_chunk, reader_bin(&reader, FRAME_BYTES_MAX), &chunk) != WIRE_OK)
+            continue;
+        const struct feed *feed = feeds_find(&link->replicator->exchange.feeds, &chunk.feed);
+        if (feed != NULL && (feed->is_asked || feed->is_frozen)) {
+            channel_to_worker(link->channel, &(struct to_worker){.kind = TO_WORKER_IMPORTED,
+                                                                 .is_imported = false});
+            return;
+        }
+        replicator_take(link->replicator,
+                        &(struct exchange_input){.kind = EXCHANGE_IMPORT, .chunk = &chunk});
+    }
+    replicator_amend(link->replicator, BATCH_BARRIER, NULL);
+}
+
+static void send_to_peer(struct worker_link *link, const struct peer_frame *to)
+{
+    if (to->peer == EXCHANGE_TO_ALL)
+        (void)bus_send_all(link->peers->bus, to->frame);
+    else
+        (void)bus_send_bulk(link->peers->bus, UINT64_C(1) << to->peer, to->frame);
+}
+
+static void count_conflict(struct worker_link *link, struct span kind)
+{
+    conflict_tally_add(link->conflicts, metric_pair_label(fold_rule_name(fold_rule_of(kind)), kind),
+                       1);
+}
+
+static void take(struct worker_link *link, const struct to_loop *message)
+{
+    switch (message->kind) {
+    case TO_LOOP_PEER:
+        send_to_peer(link, &message->peer);
+        break;
+    case TO_LOOP_CONSENSUS:
+        (void)sibling_send(link->consensus, message->consensus);
+        break;
+    case TO_LOOP_ALIGN:
+        align(link, message->align.alignment, message->align.other_head);
+        break;
+    case TO_LOOP_HURRY:
+        replicator_take(link->replicator, &(struct exchange_input){.kind = EXCHANGE_HURRY});
+        break;
+    case TO_LOOP_GAP:
+        replicator_amend(link->replicator, BATCH_GAP, NULL);
+        break;
+    case TO_LOOP_STRIKE:
+        data_peers_strike(link->peers, message->strike.peer, STRIKE_BAD_RECORDS,
+                          message->strike.what);
+        break;
+    case TO_LOOP_CONFLICT:
+        count_conflict(link, message->conflict_kind);
+        break;
+    case TO_LOOP_REPLY:
+        relayed_reply(link->relayed, &message->reply);
+        break;
+    case TO_LOOP_ADMITTED:
+        relayed_write(link->relayed, &message->admitted);
+        break;
+    case TO_LOOP_STATUS:
+        take_status(link, message->status.figures, message->status.json);
+        break;
+    case TO_LOOP_FLOOR:
+        take_floor(link, &message->floor);
+        break;
+    case TO_LOOP_FREED:
+        take_freed(link, &message->freed);
+        break;
+    case TO_LOOP_IMPORT:
+        import(link, message->import);
+        break;
+    }
+}
+
+static bool on_messages(void *context, short revents)
+{
+    struct worker_link *link = context;
+
+    (void)revents;
+    for (struct to_loop *at = channel_take_for_loop(link->channel), *next; at != NULL; at = next) {
+        next = at->next;
+        take(link, at);
+        free(at);
+    }
+    return false;
+}
+
+/* ---- life ---- */
+
+enum apm_err worker_link_start(struct worker_link *link)
+{
+    const struct service_env *env = link->env;
+    char path[ADMIN_PATH_MAX + 1];
+    const struct sibling_config config = {.zmq = env->zmq,
+                                          .loop = env->loop,
+                                          .path = path,
+                                          .queue_max = 16,
+                                          .reconnect_ms = 200,
+                                          .received = on_consensus,
+                                          .arg = link};
+    enum apm_err err = admin_path(env->run_dir, "apm2-consensus", path);
+
+    if (err == APM_OK)
+        err = sibling_open(&config, &link->consensus);
+    if (err != APM_OK)
+        return err;
+    loop_add_fd(env->loop, channel_fd(link->channel), POLLIN, (struct loop_fn){on_messages, link});
+    return APM_OK;
+}
+
+void worker_link_stop(struct worker_link *link)
+{
+    if (link->consensus != NULL)
+        loop_remove_fd(link->env->loop, channel_fd(link->channel));
+    sibling_close(&link->consensus);
+    free(link->status_json);
+}

@@ -1,0 +1,50 @@
+#include "services/anti-entropy/merged/anchor_copy.h"
+
+#include "common/pure/base/must.h"
+
+static void copy_bytes(struct buf *buf, struct span bytes)
+{
+    buf_release(buf);
+    buf_init(buf, FRAME_BYTES_MAX);
+    (void)buf_append_span(buf, bytes);
+}
+
+bool manifest_set(struct manifest *manifest, struct span bytes)
+{
+    copy_bytes(&manifest->bytes, bytes);
+    manifest->id = manifest_id(bytes);
+    if (manifest_decode(buf_span(&manifest->bytes), &manifest->is))
+        return true;
+    buf_release(&manifest->bytes);
+    *manifest = (struct manifest){.is.number = 0};
+    return false;
+}
+
+bool anchor_copy_set(struct anchor_copy *copy, struct span bytes)
+{
+    union event_payload payload;
+
+    copy_bytes(&copy->bytes, bytes);
+    if (bytes.size == 0 ||
+        event_payload_decode(EVENT_ObservationsAnchored, buf_span(&copy->bytes), &payload)
+                .verdict != PAYLOAD_OK ||
+        !cut_decode(payload.ObservationsAnchored.cut, &copy->cut)) {
+        buf_release(&copy->bytes);
+        *copy = (struct anchor_copy){.came_ms = 0};
+        return false;
+    }
+    copy->is = payload.ObservationsAnchored;
+    copy->content = approval_content_of_anchor(&copy->is);
+    return true;
+}
+
+void anchor_payload(const struct payload_ObservationsAnchored *anchor, struct buf *ret_bytes)
+{
+    const union event_payload payload = {.ObservationsAnchored = *anchor};
+
+    buf_init(ret_bytes, EVENT_BYTES_MAX);
+    buf_grow(ret_bytes,
+             event_payload_encode(EVENT_ObservationsAnchored, &payload,
+                                  buf_reserve(ret_bytes, EVENT_BYTES_MAX), EVENT_BYTES_MAX));
+    MUST(ret_bytes->size > 0);
+}

@@ -1,0 +1,192 @@
+#include "services/anti-entropy/merged/base.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/anti-entropy/merged/align.h"
+#include "services/anti-entropy/merged/live.h"
+
+#define SCRUB_MS 3600000u
+#define SCRUB_FIRST_MS 3000u
+#define BUCKETS_AT_ONCE 32u
+
+/* ---- the manifest ---- */
+
+static void set_empty(struct merged_state *state)
+{
+    const struct worker_config *config = &state->config;
+    struct hash *roots = mem_new(ENTRY_BUCKETS, sizeof(*roots) + sizeof(uint64_t));
+    const struct hash none = merkle_root_of_hashes(NULL, 0);
+    const struct wire_feed_manifest empty = {
+        .validators = span_of(config->founders, config->n_founders * sizeof(uint64_t)),
+        .roots = span_of(roots, ENTRY_BUCKETS * sizeof(*roots)),
+        .sizes = span_of(roots + ENTRY_BUCKETS, ENTRY_BUCKETS * sizeof(uint64_t)),
+    };
+    struct buf bytes;
+
+    for (uint32_t i = 0; i < ENTRY_BUCKETS; i++)
+        roots[i] = none;
+    buf_init(&bytes, FRAME_BYTES_MAX);
+    buf_wire(&bytes, WIRE_feed_manifest, &empty);
+    MUST(manifest_set(&state->base, buf_span(&bytes)));
+    buf_release(&bytes);
+    free(roots);
+}
+
+static void read_feeds(struct merged_state *state)
+{
+    struct anchored anchored;
+    struct span bytes;
+
+    for (uint32_t i = 0; i < state->n_feeds; i++) {
+        struct merged_feed *feed = state->feeds[i];
+        feed->anchored = span_of(NULL, 0);
+        feed->anchored_size = feed->flags = 0;
+        feed->is_matched = feed->is_aligned = feed->is_retired = false;
+    }
+    for (size_t cursor = 0; blobs_next(&state->base.is.feeds, &cursor, &bytes);) {
+        MUST(anchored_decode(bytes, &anchored));
+        struct merged_feed *feed = merged_feed(state, &anchored.head);
+        if (feed == NULL)
+            continue;
+        feed->anchored = bytes;
+        feed->anchored_size = anchored.edge.tree.n;
+        feed->flags = anchored.flags;
+    }
+    state->adopted_ms = state->progress_ms = merged_now_ms(state);
+    state->align_ms = 0;
+}
+
+void base_load(struct merged_state *state)
+{
+    struct table_rows rows = tables_manifest(state->tables);
+
+    if (rows.n == 0 || !manifest_set(&state->base, rows.at[0].bytes))
+        set_empty(state);
+    table_rows_release(&rows);
+    read_feeds(state);
+    state->scrub_ms = merged_now_ms(state) + SCRUB_FIRST_MS;
+}
+
+static void tell_finals(struct merged_state *state)
+{
+    for (size_t at = 0, size = 0; at < state->finals.size; at += sizeof(size) + size) {
+        memcpy(&size, state->finals.data + at, sizeof(size));
+        state->host.changed(state->host.context,
+                            span_of(state->finals.data + at + sizeof(size), size));
+    }
+}
+
+static bool retires_more(const struct merged_state *state, const struct manifest *next)
+{
+    struct anchored anchored;
+
+    for (size_t cursor = 0; anchored_next(&next->is.feeds, &cursor, &anchored);) {
+        const struct merged_feed *feed = merged_find(state, &anchored.id);
+        if ((anchored.flags & ANCHORED_OLDEST) != 0 &&
+            (feed == NULL || (feed->flags & ANCHORED_OLDEST) == 0))
+            return true;
+    }
+    return false;
+}
+
+void base_adopt(struct merged_state *state, const struct manifest *next, bool is_fetched)
+{
+    bool is_as_shown = !is_fetched && state->n_drafted_late == 0 && !state->finals.overflow &&
+                       live_merge(state, MERGED_LACK_MS);
+
+    if (is_fetched && retires_more(state, next))
+        merged_emit(state, (struct to_loop){.kind = TO_LOOP_GAP});
+    tables_adopt(state->tables, next->is.number, buf_span(&next->bytes));
+    tables_commit(state->tables);
+    if (!tables_are_good(state->tables))
+        return;
+    MUST(manifest_set(&state->base, buf_span(&next->bytes)));
+    read_feeds(state);
+    for (uint32_t i = 0; i < state->n_feeds; i++) {
+        struct merged_feed *feed = state->feeds[i];
+        feed->told = feed->merged;
+        is_as_shown &= (feed->flags & ANCHORED_CLOSED) == 0 || feed->merged == feed->anchored_size;
+    }
+    live_load(state);
+    state->drafted_content = (struct hash){{0}};
+    state->n_adopted++;
+    state->is_short_of_room = false;
+    if (is_as_shown)
+        tell_finals(state);
+    else
+        state->host.changed(state->host.context, span_of(NULL, 0));
+    LOG_INFO("observations_anchored", F_U64("anchor", next->is.number),
+             F_STR("state", is_fetched ? "fetched" : "computed"));
+    if (!is_fetched && state->n_drafted_late > 0)
+        LOG_WARN("observations_late", F_U64("n", state->n_drafted_late),
+                 F_STR("meaning", "they do not count: see apm2 observe late"));
+    align_feeds(state);
+}
+
+/* ---- hashes ---- */
+
+void base_hash(struct merged_state *state, enum layer layer, const bool *chosen, struct hash *roots,
+               uint8_t *sizes)
+{
+    for (uint32_t next = 0; next < ENTRY_BUCKETS;) {
+        uint32_t buckets[BUCKETS_AT_ONCE], n = 0, at = 0;
+        for (; next < ENTRY_BUCKETS && n < BUCKETS_AT_ONCE; next++)
+            if (chosen[next])
+                buckets[n++] = next;
+        struct table_rows rows = tables_leaves(state->tables, layer, buckets, n);
+        for (uint32_t i = 0; i < n; i++) {
+            struct merkle_frontier tree;
+            uint64_t size = 0;
+            merkle_frontier_init(&tree);
+            for (; at < rows.n && rows.at[at].bucket == buckets[i]; at++) {
+                merkle_frontier_append(&tree, &rows.at[at].leaf);
+                size += rows.at[at].number;
+            }
+            roots[buckets[i]] = merkle_frontier_root(&tree);
+            mark_put(sizes, buckets[i], size);
+        }
+        table_rows_release(&rows);
+        state->host.pause(state->host.context);
+    }
+}
+
+static void compare_roots(struct merged_state *state)
+{
+    const struct hash *anchored = (const void *)state->base.is.roots.data;
+    struct hash *roots = mem_new(ENTRY_BUCKETS, sizeof(*roots) + sizeof(uint64_t));
+    uint8_t *sizes = (uint8_t *)(roots + ENTRY_BUCKETS);
+    bool all[ENTRY_BUCKETS];
+
+    memset(all, true, sizeof(all));
+    base_hash(state, LAYER_BASE, all, roots, sizes);
+    for (uint32_t i = 0; i < ENTRY_BUCKETS && tables_are_good(state->tables); i++)
+        state->damaged[i] |= !hash_eq(&roots[i], &anchored[i]) ||
+                             mark_at(span_of(sizes, state->base.is.sizes.size), i) !=
+                                 mark_at(state->base.is.sizes, i);
+    free(roots);
+}
+
+/* Damaged buckets are fetched again by the follower, which also renews the live state. */
+void base_scrub(struct merged_state *state, bool has_ledger_anchor)
+{
+    struct cache *live = &state->live;
+    bool is_base_damaged = false;
+
+    if (merged_now_ms(state) >= state->scrub_ms) {
+        state->scrub_ms = merged_now_ms(state) + SCRUB_MS;
+        live->is_damaged |= tables_count_live(state->tables) != live->n_rows + (live->n_rows > 0);
+        if (state->base.is.number > 0 || has_ledger_anchor)
+            compare_roots(state);
+    }
+    if (!live->is_damaged || !tables_are_good(state->tables))
+        return;
+    for (uint32_t i = 0; i < ENTRY_BUCKETS; i++) {
+        state->damaged[i] |= live->damaged_base[i];
+        is_base_damaged |= state->damaged[i];
+    }
+    if (!is_base_damaged)
+        live_rebuild(state);
+}

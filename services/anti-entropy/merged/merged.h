@@ -1,0 +1,107 @@
+/*
+ * merged - the merged state of the observations, and the feeds that it is made from.
+ *
+ * The state has three layers. The base is the state of the last adopted anchor (base.h). The live
+ * layer adds all later records that are here (live.h), and the draft is the state of a possible
+ * next anchor (draft.h). Records are read from the database after the event loop has stored them.
+ * Those reads block, so all of this runs on the worker thread.
+ */
+#ifndef APM2_ANTI_ENTROPY_MERGED_H
+#define APM2_ANTI_ENTROPY_MERGED_H
+
+#include "services/anti-entropy/channel/message.h"
+#include "services/anti-entropy/merged/anchor_copy.h"
+#include "services/anti-entropy/merged/cache.h"
+
+#define MERGED_RECENT 4096u
+/* How long a node waits for records that an anchor or a proposal names. */
+#define MERGED_LACK_MS 5000u
+
+struct merged_host {
+    void *context;
+    void (*emit)(void *context, const struct to_loop *message);
+    uint64_t (*now_ms)(void *context); /* monotonic */
+    uint64_t (*wall_ms)(void *context);
+    /* Between two steps of long work. It may merge and read the live state, and take news of feeds.
+     */
+    void (*pause)(void *context);
+    /* The object of this key may have another value; with an empty key, any object. */
+    void (*changed)(void *context, struct span key);
+};
+
+struct merged_feed {
+    struct hash id;
+    uint64_t author, space; /* marks */
+    uint64_t incarnation;
+    bool is_telemetry;
+    /* As the exchange has it. */
+    uint64_t size, fork_at, forked_ms;
+    struct hash root;
+    size_t head_size;
+    uint8_t head[FEED_HEAD_BYTES_MAX];
+    bool has_left;
+    /* As the manifest has it. */
+    struct span anchored; /* empty: it does not */
+    uint64_t anchored_size, flags;
+    bool is_retired;
+    bool is_matched; /* the records here continue the anchored ones */
+    bool is_aligned; /* the exchange need not be told again */
+    /* In the live state. */
+    uint64_t merged, merged_room;
+    uint64_t told; /* up to here, changes and conflicts were reported before the last anchor */
+    uint64_t stuck_until_ms; /* the next record is damaged */
+};
+
+/* Large: to be allocated as zeros, with the first two members set. */
+struct merged_state {
+    struct merged_host host;
+    struct tables *tables;
+    struct worker_config config;
+    bool is_loaded;
+    uint32_t n_feeds;
+    struct merged_feed *feeds[2 * FEEDS_MAX]; /* by id */
+    struct manifest base;
+    uint64_t adopted_ms, align_ms, progress_ms, scrub_ms;
+    uint64_t n_adopted; /* since the start */
+    bool damaged[ENTRY_BUCKETS];
+
+    struct cache live;
+    uint64_t held_due_ms;                                       /* by the wall clock */
+    uint64_t merge_ms;                                          /* 0: no record waits */
+    struct hash verified[MERGED_RECENT], merged[MERGED_RECENT]; /* ids of reports */
+    struct buf lost, continued;                                 /* conflicts.c */
+
+    struct cache draft;
+    struct manifest drafted;
+    struct hash drafted_content;       /* of the anchor that DRAFT holds; zero: none */
+    struct buf finals;                 /* keys of the once: values in it, each behind its size */
+    uint64_t draft_ms, n_drafted_late; /* how long it took, and what it voided */
+
+    uint64_t expiry_ms; /* the horizon from which something can be forgotten; UINT64_MAX: nothing */
+    bool is_short_of_room; /* since the last anchor, a write was refused for a quota or the share */
+    uint64_t lag_ms;       /* the age of the oldest report that waits to be merged */
+};
+
+void merged_release(struct merged_state *state);
+
+uint64_t merged_now_ms(const struct merged_state *state);
+uint64_t merged_wall_ms(const struct merged_state *state);
+struct span merged_validators(const struct merged_state *state);
+/* The bytes of history that retention keeps of one author. */
+uint64_t merged_history_max(const struct merged_state *state);
+/* Drops the message if the tables have failed. */
+void merged_emit(struct merged_state *state, struct to_loop message);
+#define MERGED_TO_CONSENSUS (EXCHANGE_TO_ALL - 1)
+void merged_send(struct merged_state *state, uint32_t to, enum wire_id id, const void *message);
+void merged_strike(struct merged_state *state, uint32_t peer, const char *what);
+struct merged_feed *merged_find(const struct merged_state *state, const struct hash *id);
+/* Known or new. NULL: there are too many. */
+struct merged_feed *merged_feed(struct merged_state *state, const struct wire_feed_head *head);
+void merged_take_feed(struct merged_state *state, const struct durable_feed *durable);
+/* True if the feed has records that a later anchor can take. */
+bool merged_has_news(const struct merged_feed *feed);
+/* A page of tables_records, cut off before the first damaged or missing one. */
+struct table_rows merged_records(struct merged_state *state, const struct hash *feed,
+                                 uint64_t after, uint64_t last);
+
+#endif

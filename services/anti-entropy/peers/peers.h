@@ -1,0 +1,41 @@
+/*
+ * peers - sends messages to the other nodes, and counts their traffic and their misbehaviour. A
+ * peer's misbehaviour is a strike (strikes.h), and never aborts.
+ */
+#ifndef APM2_ANTI_ENTROPY_PEERS_H
+#define APM2_ANTI_ENTROPY_PEERS_H
+
+#include "common/platform/net/bus.h"
+#include "common/platform/service/service.h"
+#include "common/pure/fetch/strikes.h"
+#include "services/anti-entropy/peers/roster.h"
+
+struct data_peers {
+    /* Borrowed. */
+    struct service_env *env;
+    const struct feed_roster *roster;
+    struct strikes *strikes;
+
+    struct zap *zap;
+    struct bus *bus;
+    struct traffic {
+        uint64_t records_in, records_out;
+        uint64_t bytes_in, bytes_out; /* of records and blocks */
+    } counts;
+    uint8_t *frame; /* FRAME_BYTES_MAX: messages are encoded here */
+};
+
+/* Encodes into peers->frame. */
+struct span data_peers_encode(struct data_peers *peers, enum wire_id id, const void *message);
+bool data_peers_send(struct data_peers *peers, uint32_t to, enum wire_id id, const void *message);
+/* Bytes that came from peers (in) or went to them. */
+void data_peers_count_in(struct data_peers *peers, uint64_t bytes);
+void data_peers_count_out(struct data_peers *peers, uint64_t bytes);
+/* Counts a strike, names the peer in the log, and sends it no requests for a while. */
+void data_peers_strike(struct data_peers *peers, uint32_t peer, enum strike_reason reason,
+                       const char *what);
+/* The second half of it: one that the core has counted. */
+void data_peers_report_strike(struct data_peers *peers, uint32_t peer, enum strike_reason reason,
+                              const char *what);
+
+#endif

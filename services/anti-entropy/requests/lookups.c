@@ -1,0 +1,142 @@
+#include "services/anti-entropy/requests/lookups.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/proof/entry_json.h"
+#include "common/platform/proof/proof.h"
+#include "common/pure/base/hash.h"
+#include "services/anti-entropy/requests/values.h"
+
+#define SIDES_BYTES_MAX (64u * KIB)
+#define CONFLICTS_AT_ONCE 256u
+#define FILE_PIECE_BYTES (384u * KIB)
+
+/* ---- conflicts ---- */
+
+static void add_side(json_t *sides, json_t *side, bool has_won)
+{
+    size_t at = json_array_size(sides);
+
+    while (at > 0 && json_u64(json_array_get(sides, at - 1), "time_ms") > json_u64(side, "time_ms"))
+        at--;
+    json_object_set_new(side, "won", json_boolean(has_won));
+    json_array_insert_new(sides, at, side);
+}
+
+static void add_conflict(struct reading *reading, struct span object, uint64_t since_ms)
+{
+    struct table_rows rows = tables_conflict_sides(reading->state->tables, object, since_ms);
+    json_t *winner = values_of(reading, object), *sides = json_array();
+    struct wire_state_entry lost = {.op = 0};
+
+    for (size_t i = 0, size = 0; winner != NULL && i < rows.n && size < SIDES_BYTES_MAX;
+         size += rows.at[i++].bytes.size) {
+        if (wire_decode_as(WIRE_state_entry, rows.at[i].bytes, &lost) != WIRE_OK)
+            continue;
+        json_t *side = entry_side_json(&lost);
+        /* An anchor may have chosen the value that had lost here. */
+        if (json_u64(side, "time_ms") != json_u64(winner, "time_ms") ||
+            !json_equal(json_object_get(side, "value"), json_object_get(winner, "value")))
+            add_side(sides, json_incref(side), false);
+        json_decref(side);
+    }
+    if (json_array_size(sides) > 0) {
+        json_t *conflict = entry_names_json(&lost);
+        add_side(sides,
+                 json_pack("{s:O, s:O, s:O}", "value", json_object_get(winner, "value"), "author",
+                           json_object_get(winner, "author"), "time_ms",
+                           json_object_get(winner, "time_ms")),
+                 true);
+        json_object_set(conflict, "sides", sides);
+        reading_add(reading, conflict);
+    }
+    json_decref(sides);
+    json_decref(winner);
+    table_rows_release(&rows);
+}
+
+enum apm_err lookup_conflicts(struct reading *reading)
+{
+    const uint64_t since_ms = json_u64(reading->args, "since_ms");
+    struct table_rows rows =
+        tables_conflict_objects(reading->state->tables, entry_key_span(&reading->next),
+                                entry_key_span(&reading->end), since_ms, CONFLICTS_AT_ONCE + 1);
+
+    reading->next.size = 0;
+    for (uint32_t i = 0; i < rows.n && reading->next.size == 0; i++) {
+        if (rows.at[i].key.size >= ENTRY_KEY_BYTES_MAX)
+            continue;
+        if (i == CONFLICTS_AT_ONCE || reading_is_full(reading))
+            entry_key_set(&reading->next, rows.at[i].key);
+        else if (reading_wants(reading, rows.at[i].key))
+            add_conflict(reading, rows.at[i].key, since_ms);
+    }
+    table_rows_release(&rows);
+    return APM_OK;
+}
+
+/* ---- late writes ---- */
+
+static bool add_late(void *context, const struct table_row *row,
+                     const struct wire_state_entry *entry)
+{
+    static const char *const names[REPORT_OPS] = {"put", "add", "remove"};
+    struct reading *reading = context;
+
+    if (reading_is_full(reading)) {
+        entry_key_set(&reading->next, row->key);
+        return false;
+    }
+    if (reading->kind.size == 0 || span_eq(reading->kind, entry->kind)) {
+        json_t *late = entry_json(entry);
+        json_object_set_new(late, "op", json_string(names[entry->op % REPORT_OPS]));
+        reading_add(reading, late);
+    }
+    return true;
+}
+
+enum apm_err lookup_late(struct reading *reading)
+{
+    reading->next.bytes[0] = reading->end.bytes[0] = RANGE_LATE;
+    reading_scan(reading, &reading->state->live, add_late);
+    return APM_OK;
+}
+
+/* ---- files ---- */
+
+static bool add_piece(void *context, const struct table_row *row,
+                      const struct wire_state_entry *entry)
+{
+    struct reading *reading = context;
+    const uint64_t offset = json_u64(reading->args, "offset");
+    struct wire_state_entry file;
+    struct entry_key key;
+    struct hash digest;
+
+    (void)row;
+    if (!json_field_hex(reading->args, "sha256", sizeof(digest), &digest) ||
+        !span_eq(entry->file, hash_span(&digest)))
+        return true;
+    entry_key_start(&key, RANGE_FILE);
+    entry_key_add(&key, entry->file);
+    if (cache_get(&reading->state->live, entry_key_span(&key), &file) && offset < file.value.size) {
+        const size_t left = file.value.size - offset;
+        json_object_set_new(
+            reading->answer, "piece",
+            proof_base64_json(span_of(file.value.data + offset,
+                                      left < FILE_PIECE_BYTES ? left : FILE_PIECE_BYTES)));
+    }
+    return false;
+}
+
+/* Only through a value of the namespace, because files of all namespaces are kept together. */
+enum apm_err lookup_file(struct reading *reading)
+{
+    if (json_text(reading->args, "id")[0] != 0)
+        reading_scan(reading, &reading->state->live, add_piece);
+    return json_object_size(reading->answer) > 0
+               ? APM_OK
+               : explain(&reading->detail, APM_ERR_NOT_FOUND,
+                         "this node has no such file: it may have been replaced just now");
+}

@@ -1,0 +1,141 @@
+#include "services/anti-entropy/requests/queries.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/json_show.h"
+#include "common/platform/json/msgpack_json.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+#include "common/platform/service/admin.h"
+#include "common/platform/service/admin_json.h"
+#include "common/pure/base/hash.h"
+#include "services/anti-entropy/merged/live.h"
+#include "services/anti-entropy/requests/lookups.h"
+#include "services/anti-entropy/requests/proofs.h"
+#include "services/anti-entropy/requests/values.h"
+
+#define PAGE_VALUES_MAX 1000u
+#define MERGE_MS 100u
+/* So long a query waits for a state that is being loaded, merged or fetched. */
+#define PATIENCE_MS 3000u
+
+static const struct operation {
+    const char *name;
+    enum apm_err (*answer)(struct reading *reading);
+    const char *list; /* the member that holds its items */
+} operations[] = {
+    {"list", values_list, "values"},
+    {"watch", watch_read, "values"},
+    {"conflicts", lookup_conflicts, "conflicts"},
+    {"late", lookup_late, "late"},
+    {"file", lookup_file, NULL},
+    {"anchor", lookup_anchor, NULL},
+    {"proof", lookup_proof, "entries"},
+};
+
+static enum apm_err select_keys(struct reading *reading)
+{
+    const struct span id = log_text(json_text(reading->args, "id")),
+                      prefix = log_text(json_text(reading->args, "prefix"));
+    const uint64_t limit = json_u64(reading->args, "limit");
+
+    reading->space = log_text(json_text(reading->args, "namespace"));
+    reading->kind = log_text(json_text(reading->args, "kind"));
+    reading->limit = limit > 0 && limit < PAGE_VALUES_MAX ? limit : PAGE_VALUES_MAX;
+    if (reading->space.size > ID_BYTES_MAX || reading->kind.size > ID_BYTES_MAX ||
+        id.size > OBSERVATION_ID_BYTES_MAX || prefix.size > OBSERVATION_ID_BYTES_MAX)
+        return explain(&reading->detail, APM_ERR_TOO_LARGE,
+                       "an id has at most 512 bytes, and a kind or a namespace 64");
+    entry_key_start(&reading->prefix, RANGE_VALUE);
+    entry_key_name(&reading->prefix, reading->space);
+    if (id.size > 0)
+        entry_key_object(
+            &reading->prefix, RANGE_VALUE,
+            &(struct wire_state_entry){.space = reading->space, .id = id, .kind = reading->kind});
+    else
+        entry_key_add(&reading->prefix, prefix);
+    reading->next = reading->end = reading->prefix;
+    entry_key_successor(&reading->end);
+    return reading_resume(reading, json_text(reading->args, "after"))
+               ? APM_OK
+               : explain(&reading->detail, APM_ERR_BAD_INPUT,
+                         "after: is not the `next` of an earlier page");
+}
+
+static enum apm_err read_state(struct reading *reading)
+{
+    const struct operation *operation = operations;
+
+    while (strcmp(operation->name, json_text(reading->args, "op")) != 0)
+        if (++operation == operations + N_ELEMENTS(operations))
+            return explain(&reading->detail, APM_ERR_BAD_INPUT,
+                           "op: this node knows no such query");
+    if (operation->list != NULL)
+        json_object_set(reading->answer, operation->list, reading->list);
+    enum apm_err err = select_keys(reading);
+    if (err == APM_OK)
+        err = operation->answer(reading);
+    if (reading->next.size > 0) {
+        char next[2 * ENTRY_KEY_BYTES_MAX + 1];
+        hex_encode(reading->next.bytes, reading->next.size, next);
+        json_object_set_new(reading->answer, "next", json_string(next));
+    }
+    return err;
+}
+
+/* Returns why the state cannot be read now, or NULL. */
+static const char *prepare(struct queries *queries)
+{
+    struct merged_state *state = queries->state;
+    const char *hindrance = follower_hindrance(queries->follower);
+
+    if (!state->is_loaded || !tables_are_good(state->tables))
+        return "this node's database does not answer";
+    if (hindrance != NULL)
+        return hindrance;
+    return live_merge(state, MERGE_MS)
+               ? NULL
+               : "this node is still merging its stored observations: see apm2 sync status";
+}
+
+bool queries_answer(struct queries *queries, struct request *request)
+{
+    struct merged_state *state = queries->state;
+
+    if (request->args == NULL)
+        request->args = admin_args(request->relay.args);
+    struct reading reading = {.state = state,
+                              .follower = queries->follower,
+                              .anchorer = queries->anchorer,
+                              .changes = &queries->changes,
+                              .request = request,
+                              .args = request->args,
+                              .answer = json_object(),
+                              .list = json_array()};
+    const char *hindrance = prepare(queries);
+    const bool was_damaged = state->live.is_damaged;
+    state->live.is_damaged = false;
+    enum apm_err err = hindrance == NULL ? read_state(&reading) : APM_OK;
+    if (hindrance == NULL && (state->live.is_damaged || !tables_are_good(state->tables)))
+        hindrance = "this node cannot read its stored observations just now";
+    state->live.is_damaged |= was_damaged;
+    if (hindrance != NULL) {
+        err = explain(&reading.detail,
+                      tables_are_good(state->tables) ? APM_ERR_BUSY : APM_ERR_DB_UNREACHABLE, "%s",
+                      hindrance);
+        reading.waits = clock_mono_ms() < request->came_ms + PATIENCE_MS;
+    }
+    char *text = err == APM_OK && !reading.waits ? json_show(reading.answer, JSON_COMPACT) : NULL;
+    if (text != NULL && strlen(text) > JSON_BYTES_MAX)
+        err = explain(&reading.detail, APM_ERR_TOO_LARGE,
+                      "the answer has more than 1 MiB: name an id and a kind");
+    if (!reading.waits && err == APM_OK)
+        request_reply(&state->host, request, err, log_text(text));
+    else if (!reading.waits)
+        request_reply_error(&state->host, request, err, reading.detail.text);
+    free(text);
+    json_decref(reading.answer);
+    json_decref(reading.list);
+    return !reading.waits;
+}

@@ -1,0 +1,29 @@
+/*
+ * request - a client's report or query while the worker has it, and the reply that ends it.
+ */
+#ifndef APM2_ANTI_ENTROPY_REQUEST_H
+#define APM2_ANTI_ENTROPY_REQUEST_H
+
+#include <jansson.h>
+
+#include "services/anti-entropy/merged/merged.h"
+
+struct request {
+    struct request *next;
+    uint64_t ticket;
+    struct wire_observe_relay relay;
+    json_t *args; /* of a query, once they are parsed */
+    uint64_t came_ms;
+    uint64_t seen; /* while it waits: the number of the last change or anchor, plus one */
+    uint8_t frame[];
+};
+
+struct request *request_new(const struct client_request *message);
+void request_destroy(struct request *request);
+/* These also work while the tables have failed. */
+void request_reply(const struct merged_host *host, const struct request *request, enum apm_err err,
+                   struct span body);
+void request_reply_error(const struct merged_host *host, const struct request *request,
+                         enum apm_err err, const char *text);
+
+#endif

@@ -1,0 +1,125 @@
+#include "services/anti-entropy/worker/merger.h"
+
+#include "services/anti-entropy/merged/align.h"
+#include "services/anti-entropy/merged/base.h"
+#include "services/anti-entropy/merged/live.h"
+
+#define MERGE_SLICE_MS 200u
+#define BUSY_TURN_MS 50u
+#define IDLE_TURN_MS 1000u
+
+void merger_init(struct merger *merger, struct merged_host host)
+{
+    merger->state.host = host;
+    merger->state.expiry_ms = UINT64_MAX;
+    merger->follower.state = &merger->state;
+    merger->anchorer.state = &merger->state;
+    merger->anchorer.follower = &merger->follower;
+}
+
+void merger_load(struct merger *merger)
+{
+    struct merged_state *state = &merger->state;
+
+    follower_reset(&merger->follower);
+    state->drafted_content = (struct hash){{0}};
+    base_load(state);
+    live_load(state);
+    state->host.changed(state->host.context, span_of(NULL, 0));
+    state->is_loaded = tables_are_good(state->tables);
+}
+
+void merger_release(struct merger *merger)
+{
+    anchorer_release(&merger->anchorer);
+    follower_release(&merger->follower);
+    merged_release(&merger->state);
+}
+
+static bool takes_frames(const struct merged_state *state)
+{
+    return state->is_loaded && state->config.has_anchors;
+}
+
+static void take_from_peer(struct merger *merger, const struct peer_frame *from)
+{
+    struct wire_message message;
+
+    if (!takes_frames(&merger->state) || from->peer >= merger->state.config.n ||
+        wire_decode(from->frame, &message) != WIRE_OK)
+        return;
+    follower_take(&merger->follower, from->peer, &message, from->frame);
+    anchorer_take(&merger->anchorer, from->peer, &message);
+}
+
+static void take_from_consensus(struct merger *merger, struct span frame)
+{
+    struct wire_message message;
+
+    if (!takes_frames(&merger->state) || wire_decode(frame, &message) != WIRE_OK)
+        return;
+    if (message.id == WIRE_anchor_news)
+        follower_news(&merger->follower, &message.anchor_news);
+    else if (message.id == WIRE_anchor_vote)
+        anchorer_signed(&merger->anchorer, &message.anchor_vote);
+}
+
+static void take_retired(struct merged_state *state, const struct hash *id)
+{
+    struct merged_feed *feed = merged_find(state, id);
+
+    if (feed != NULL)
+        feed->has_left = true;
+}
+
+void merger_take(struct merger *merger, const struct to_worker *message)
+{
+    struct merged_state *state = &merger->state;
+
+    switch (message->kind) {
+    case TO_WORKER_CONFIG:
+        state->config = *message->config;
+        break;
+    case TO_WORKER_FEED:
+        merged_take_feed(state, &message->feed);
+        break;
+    case TO_WORKER_RETIRED:
+        take_retired(state, &message->retired);
+        break;
+    case TO_WORKER_FORK:
+        tables_put_fork(state->tables, &message->fork.feed, message->fork.our_head,
+                        message->fork.their_head, merged_wall_ms(state));
+        tables_commit(state->tables);
+        break;
+    case TO_WORKER_PEER:
+        take_from_peer(merger, &message->peer);
+        break;
+    case TO_WORKER_CONSENSUS:
+        take_from_consensus(merger, message->consensus);
+        break;
+    case TO_WORKER_REQUEST:
+    case TO_WORKER_WRITTEN:
+    case TO_WORKER_IMPORTED:
+        break;
+    }
+}
+
+uint64_t merger_turn(struct merger *merger)
+{
+    struct merged_state *state = &merger->state;
+
+    align_feeds(state);
+    const bool is_due = (state->merge_ms != 0 && merged_now_ms(state) >= state->merge_ms) ||
+                        merged_wall_ms(state) >= state->held_due_ms;
+    const bool is_merged = !is_due || live_merge(state, MERGE_SLICE_MS);
+    base_scrub(state, merger->follower.ledger.is.number > 0);
+    if (state->config.has_anchors) {
+        follower_turn(&merger->follower, anchorer_is_agreeing(&merger->anchorer));
+        anchorer_turn(&merger->anchorer);
+    }
+    if (!is_merged)
+        return 0;
+    const bool is_busy = state->merge_ms != 0 || anchorer_is_agreeing(&merger->anchorer) ||
+                         follower_is_busy(&merger->follower);
+    return is_busy ? BUSY_TURN_MS : IDLE_TURN_MS;
+}

@@ -1,0 +1,201 @@
+/* What services/anti-entropy/link/worker_link.c and consensus do for a merger, with fakes. */
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "common/pure/cert/cert.h"
+#include "services/anti-entropy/merged/live.h"
+#include "tests/exchange/anchors.h"
+
+static uint64_t now_ms(void *hosting)
+{
+    return ((struct hosting *)hosting)->world->now_ms;
+}
+
+static uint64_t wall_ms(void *hosting)
+{
+    return ((struct hosting *)hosting)->world->epoch_ms + now_ms(hosting);
+}
+
+static void go_on(void *hosting)
+{
+    (void)hosting;
+}
+
+static void changed(void *hosting, struct span key)
+{
+    (void)hosting, (void)key;
+}
+
+/* Messages cross between threads, so they take a moment. */
+static void emit(void *context, const struct to_loop *message)
+{
+    struct hosting *hosting = context;
+    struct event *event =
+        world_add(hosting->world, EVENT_TO_LOOP, now_ms(hosting) + 1, hosting->tables.node->index);
+
+    event->bytes = (uint8_t *)to_loop_copy(message);
+}
+
+void mergers_tell(struct node *node, const struct to_worker *message)
+{
+    if (node->hosting == NULL)
+        return;
+    merger_take(node->hosting->merger, message);
+    node->hosting->due_ms = 0;
+}
+
+void mergers_feed(struct node *node, const struct feed *feed)
+{
+    mergers_tell(node, &(struct to_worker){.kind = TO_WORKER_FEED,
+                                           .feed = {feed->id, span_of(feed->head, feed->head_size),
+                                                    feed->durable.fork_at}});
+}
+
+void mergers_start(struct node *node)
+{
+    static struct worker_config config;
+    struct hosting *hosting = node->hosting;
+
+    if (hosting == NULL)
+        return;
+    const struct world *world = hosting->world;
+    config = (struct worker_config){.chain = world->chain,
+                                    .n = world->n,
+                                    .n_founders = world->n,
+                                    .self = node->index,
+                                    .has_anchors = true,
+                                    .cut_bytes_max = 32u * KIB,
+                                    .interval_ms = 30000,
+                                    .horizon_ms = 3600000,
+                                    .share = 64u * MIB};
+    for (uint32_t i = 0; i < world->n; i++) {
+        mark_put(config.validators, i, mark_of(world_text(world->nodes[i].name)));
+        config.signers[i] = world->nodes[i].key;
+        feed_keys_add(&config.feed_keys, world->nodes[i].name, &world->nodes[i].key);
+    }
+    memcpy(config.founders, config.validators, sizeof(config.founders));
+    hosting->merger = mem_new(1, sizeof(struct merger));
+    merger_init(hosting->merger,
+                (struct merged_host){hosting, emit, now_ms, wall_ms, go_on, changed});
+    hosting->merger->state.tables = &hosting->tables;
+    mergers_tell(node, &(struct to_worker){.kind = TO_WORKER_CONFIG, .config = &config});
+    for (uint32_t i = 0; i < node->exchange->feeds.n; i++)
+        mergers_feed(node, node->exchange->feeds.by_id[i]);
+    merger_load(hosting->merger);
+}
+
+void mergers_stop(struct node *node)
+{
+    if (node->hosting == NULL || node->hosting->merger == NULL)
+        return;
+    merger_release(node->hosting->merger);
+    free(node->hosting->merger);
+    node->hosting->merger = NULL;
+}
+
+void mergers_turn(struct node *node)
+{
+    struct hosting *hosting = node->hosting;
+
+    if (now_ms(hosting) < hosting->due_ms)
+        return;
+    (void)live_merge(&hosting->merger->state, 100);
+    hosting->due_ms = now_ms(hosting) + merger_turn(hosting->merger);
+}
+
+/* ---- consensus ---- */
+
+static void answer(struct node *node, enum wire_id id, const void *message)
+{
+    static uint8_t frame[2 * EVENT_BYTES_MAX];
+    const size_t size = wire_encode(id, message, frame, sizeof(frame));
+
+    mergers_tell(
+        node, &(struct to_worker){.kind = TO_WORKER_CONSENSUS, .consensus = span_of(frame, size)});
+}
+
+static void sign(struct node *node, const struct hash *content)
+{
+    uint8_t statement[APPROVAL_STATEMENT_BYTES];
+    struct sig sig;
+
+    approval_statement(&node->hosting->world->chain, content, statement);
+    (void)crypto_sign_detached(sig.b, NULL, statement, sizeof(statement), node->secret);
+    const struct approval approval = {node->key, sig};
+    answer(node, WIRE_anchor_vote,
+           &(struct wire_anchor_vote){*content, span_of(&approval, sizeof(approval)), 0});
+}
+
+static void ask_consensus(struct node *node, struct span frame)
+{
+    struct anchor_copy *ledger = node->hosting->ledger, asked = {.came_ms = 0};
+    struct world *world = node->hosting->world;
+    struct wire_message message;
+
+    MUST(wire_decode(frame, &message) == WIRE_OK);
+    if (message.id == WIRE_anchor_query) {
+        struct wire_anchor_news news = {ledger->is.manifest, ledger->is.number,
+                                        buf_span(&ledger->bytes)};
+        if (hash_eq(&message.anchor_query.known, &news.manifest))
+            news.anchor.size = 0;
+        answer(node, WIRE_anchor_news, &news);
+    } else if (message.id == WIRE_anchor_sign) {
+        MUST(anchor_copy_set(&asked, message.anchor_sign.anchor));
+        sign(node, &asked.content);
+    } else {
+        MUST(anchor_copy_set(&asked, message.anchor_submit.anchor));
+        if (asked.is.signatures.size / APPROVAL_BYTES <
+            (asked.is.unanimous != 0 ? world->n : quorum_size(world->n)))
+            world_fail(world, "%s submits an anchor with too few signatures", node->name);
+        if (asked.is.number > ledger->is.number && hash_eq(&asked.is.follows, &ledger->is.manifest))
+            MUST(anchor_copy_set(ledger, message.anchor_submit.anchor));
+    }
+    buf_release(&asked.bytes);
+}
+
+/* ---- the exchange ---- */
+
+static void align(struct node *node, const struct alignment *alignment)
+{
+    struct feed *feed = exchange_align(node->exchange, alignment);
+
+    if (feed == NULL)
+        return;
+    const struct feed_name name = feed_name_of(feed);
+    struct shelf_feed *kept = shelf_add(&node->shelf, &feed->id, &name);
+    if (alignment->move == ALIGN_RETIRE) {
+        kept->n_heads = 0;
+        mergers_tell(node, &(struct to_worker){.kind = TO_WORKER_RETIRED, .retired = feed->id});
+        feeds_remove(&node->exchange->feeds, feed);
+        return;
+    }
+    if (alignment->move != ALIGN_FORKED) {
+        feed->is_frozen = false;
+        if (alignment->move != ALIGN_KEEP)
+            kept->floor = feed->edge;
+        shelf_end_at(kept, &feed->edge, span_of(feed->head, feed->head_size));
+    }
+    mergers_feed(node, feed);
+}
+
+void mergers_on_message(struct node *node, const struct event *event)
+{
+    const struct to_loop *message = (const void *)event->bytes;
+    struct world *world = node->hosting->world;
+
+    for (uint32_t to = 0; message->kind == TO_LOOP_PEER && to < world->n; to++)
+        if (to != node->index &&
+            (message->peer.peer == to || message->peer.peer == EXCHANGE_TO_ALL) &&
+            world->now_ms >= world->cut_until_ms[node->index][to])
+            world_send(world, node, to, message->peer.frame, 0);
+    if (message->kind == TO_LOOP_CONSENSUS)
+        ask_consensus(node, message->consensus);
+    else if (message->kind == TO_LOOP_ALIGN)
+        align(node, &message->align.alignment);
+    else if (message->kind == TO_LOOP_HURRY)
+        node_step(world, node, &(struct exchange_input){.kind = EXCHANGE_HURRY});
+    else if (message->kind == TO_LOOP_STRIKE && world->nodes[message->strike.peer].lies == 0)
+        world_fail(world, "%s accuses an honest node: %s", node->name, message->strike.what);
+}
