@@ -1,6 +1,7 @@
 #include <inttypes.h>
 
 #include "common/platform/os/mem.h"
+#include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/queue_query.h"
 #include "services/consensus/authority/row_walk.h"
 #include "tests/oracle/compare.h"
@@ -157,6 +158,16 @@ static const char *compare_queue(const struct model *model, const struct authori
     return NULL;
 }
 
+static const char *compare_origins(const struct model *model, const struct authority *authority)
+{
+    EACH (actor, model->actors) {
+        const struct key *origin = actor_origin(authority, actor_find(authority, &actor->key));
+        EXPECT_EQUAL(span_of(&actor->key, sizeof(actor->key)), key_eq(origin, &actor->origin),
+                     true);
+    }
+    return NULL;
+}
+
 static const char *compare_counts(const struct model *model, const struct authority *authority)
 {
     const struct authority_counts counts = authority_count(authority);
@@ -194,6 +205,7 @@ const char *compare_state(const struct model *model, const void *context)
         EXPECT_SAME(compare_types(model, authority, i));
     }
     EXPECT_SAME(compare_rows(model, authority, (struct row_question){.table = ROWS_ACTORS}));
+    EXPECT_SAME(compare_origins(model, authority));
     EACH (queue, model->queues)
         EXPECT_SAME(compare_queue(model, authority, queue));
     return compare_counts(model, authority);

@@ -48,7 +48,7 @@ bool model_is_holder(const struct model *model, const struct key *signer, struct
 void model_add_actor(struct model *model, const struct key *key)
 {
     if (model_actor(model, key) == NULL)
-        *APPEND(model->actors) = (struct model_actor){.key = *key};
+        *APPEND(model->actors) = (struct model_actor){.key = *key, .origin = *key};
 }
 
 static bool is_remembered(const struct model *model, const struct key *key)
@@ -102,8 +102,13 @@ enum outcome model_rotate(struct attempt *attempt)
     EACH (capability, model->capabilities)
         if (moves(attempt, capability, old))
             capability->subject = asked->new_key;
-    if (key_eq(old, &attempt->signer))
-        *model_actor(model, old) = (struct model_actor){*old, asked->new_key, model->time_ms};
+    if (!key_eq(old, &attempt->signer))
+        return OUTCOME_APPLIED;
+    struct model_actor *former = model_actor(model, old);
+    former->successor = asked->new_key;
+    former->rotated_ms = model->time_ms;
+    if (model->rules >= 5)
+        model_actor(model, &asked->new_key)->origin = former->origin;
     return OUTCOME_APPLIED;
 }
 

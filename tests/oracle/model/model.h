@@ -36,6 +36,7 @@ struct model_space {
 
 struct model_actor {
     struct key key;
+    struct key origin;    /* the first key of its actor */
     struct key successor; /* zero: the key is in use */
     uint64_t rotated_ms;
 };

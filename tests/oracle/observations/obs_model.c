@@ -117,6 +117,7 @@ struct question {
     const struct obs_model *model;
     const struct obs_stage *stages;
     uint32_t n_stages;
+    uint32_t first_remembered; /* the claims of earlier stages are left out */
 };
 
 static const struct obs_stage *stage_at(const struct question *q, uint32_t number)
@@ -134,11 +135,24 @@ static uint64_t stamp_ms(const struct obs_item *item)
     return item->stamp >> 16;
 }
 
-static bool include_an_honest_one(const struct obs_stage *stage, uint64_t nodes)
+/* While the validators change, both sets are believed, and f is that of the smaller one. */
+static uint64_t earlier_validators(const struct question *q, uint32_t number)
 {
-    const int f = (__builtin_popcountll(stage->validators) - 1) / 3;
+    return stage_at(q, number > 1 ? number - 1 : 1)->validators;
+}
 
-    return __builtin_popcountll(nodes & stage->validators) > f;
+/* The carrier's bit, if it was a validator when its record arrived. */
+static uint64_t witness(const struct question *q, uint32_t number, uint32_t carrier)
+{
+    return bit(carrier) & (stage_at(q, number)->validators | earlier_validators(q, number));
+}
+
+static bool include_an_honest_one(const struct question *q, uint32_t number, uint64_t witnesses)
+{
+    const int n_now = __builtin_popcountll(stage_at(q, number)->validators),
+              n_before = __builtin_popcountll(earlier_validators(q, number));
+
+    return __builtin_popcountll(witnesses) > ((n_now < n_before ? n_now : n_before) - 1) / 3;
 }
 
 /* A live state has everything that the anchors before it lack. */
@@ -167,14 +181,16 @@ static bool takes_effect(const struct question *q, const struct obs_item *remova
 {
     for (uint32_t number = arrival(q, removal); number <= q->n_stages; number++) {
         uint64_t witnesses = 0;
+        if (is_beyond_horizon(removal, stage_at(q, number)))
+            return false;
         for (uint32_t i = 0; i < q->model->n_items; i++) {
             const struct obs_item *other = &q->model->items[i];
             if (other->op == OBS_REMOVE && other->stamp >= removal->stamp &&
                 obs_name_eq(other->name, removal->name) && span_eq(other->value, removal->value) &&
                 arrival(q, other) <= number)
-                witnesses |= bit(other->carrier);
+                witnesses |= witness(q, arrival(q, other), other->carrier);
         }
-        if (include_an_honest_one(stage_at(q, number), witnesses))
+        if (include_an_honest_one(q, number, witnesses))
             return true;
     }
     return false;
@@ -207,8 +223,9 @@ static uint64_t claimants(const struct question *q, const struct obs_claim *clai
         const struct obs_claim *other = &q->model->claims[i];
         if (key_eq(&other->key, &claim->key) && key_eq(&other->origin, &claim->origin) &&
             hash_eq(&other->accounts, &claim->accounts) && span_eq(other->space, claim->space) &&
+            stage_of(q, other->anchor) >= q->first_remembered &&
             stage_of(q, other->anchor) <= number)
-            nodes |= bit(other->carrier);
+            nodes |= witness(q, stage_of(q, other->anchor), other->carrier);
     }
     return nodes;
 }
@@ -217,18 +234,19 @@ static uint64_t claimants(const struct question *q, const struct obs_claim *clai
 static uint32_t attribution(const struct question *q, const struct obs_item *item,
                             struct key *ret_origin)
 {
-    for (uint32_t number = 1; number <= q->n_stages; number++) {
+    for (uint32_t number = q->first_remembered; number <= q->n_stages; number++) {
         const struct obs_stage *stage = stage_at(q, number);
         const struct obs_claim *believed = NULL;
         for (uint32_t i = 0; i < q->model->n_claims; i++) {
             const struct obs_claim *claim = &q->model->claims[i];
             if (!key_eq(&claim->key, &item->key) || !span_eq(claim->space, item->name.space))
                 continue;
-            if (include_an_honest_one(stage, claimants(q, claim, number))) {
+            const uint64_t nodes = claimants(q, claim, number);
+            if (include_an_honest_one(q, number, nodes)) {
                 believed = claim;
                 break;
             }
-            if (stage->is_live && claim->carrier == stage->self)
+            if (stage->is_live && (nodes & bit(stage->self)) != 0)
                 believed = claim;
         }
         if (believed != NULL) {
@@ -245,7 +263,7 @@ static bool needs_origin(const struct obs_item *item)
            (item->op == OBS_PUT || item->has_request_id);
 }
 
-/* A write waits for its time, and for its origin if that matters. */
+/* A write waits for its time, and for its origin if that matters, but not beyond the horizon. */
 static struct obs_live entry_of(const struct question *q, const struct obs_item *item)
 {
     const uint64_t lead_ms = item->is_record ? RECORD_MAY_LEAD_MS : REPORT_MAY_LEAD_MS;
@@ -253,11 +271,24 @@ static struct obs_live entry_of(const struct question *q, const struct obs_item 
 
     if (needs_origin(item) && key_is_zero(&item->origin)) {
         const uint32_t known = attribution(q, item, &live.origin);
-        live.stage = known > live.stage ? known : live.stage;
+        if (known > live.stage)
+            live.stage =
+                known == NEVER || is_beyond_horizon(item, stage_at(q, known)) ? NEVER : known;
     }
     while (live.stage <= q->n_stages && stamp_ms(item) > stage_at(q, live.stage)->time_ms + lead_ms)
         live.stage++;
     return live;
+}
+
+/* The manual lets nodes forget claims at the horizon. A later item then waits for new ones. */
+static bool may_have_waited(const struct question *q, const struct obs_live *live)
+{
+    struct question forgetful = *q;
+
+    forgetful.first_remembered = arrival(q, live->item);
+    return needs_origin(live->item) &&
+           stage_at(q, live->stage)->horizon_ms > q->stages[0].time_ms &&
+           entry_of(&forgetful, live->item).stage > q->n_stages;
 }
 
 static void collect_live(const struct question *q, struct obs_name name, struct obs_value *value)
@@ -324,10 +355,9 @@ static int best_first(const void *left, const void *right)
 
 static bool are_one_total(const struct obs_live *a, const struct obs_live *b)
 {
-    const bool is_a_nodes = key_is_zero(&a->item->key) && a->item->instance.size == 0;
-
-    return key_eq(&a->origin, &b->origin) && span_eq(a->item->instance, b->item->instance) &&
-           (!is_a_nodes || a->item->carrier == b->item->carrier);
+    return key_eq(&a->origin, &b->origin) &&
+           (key_is_zero(&a->origin) ? a->item->carrier == b->item->carrier
+                                    : span_eq(a->item->instance, b->item->instance));
 }
 
 /* A request id is remembered only up to the horizon. */
@@ -390,7 +420,7 @@ static void add_up(struct obs_value *value)
 struct obs_value obs_model_value(const struct obs_model *model, const struct obs_stage *stages,
                                  uint32_t n_stages, struct obs_name name)
 {
-    const struct question q = {model, stages, n_stages};
+    const struct question q = {model, stages, n_stages, 1};
     struct obs_value value = {.rule = obs_rule_of(name.kind)};
 
     MUST(n_stages > 0);
@@ -398,6 +428,8 @@ struct obs_value obs_model_value(const struct obs_model *model, const struct obs
     value.exists = value.n_parts > 0;
     if (!value.exists)
         return value;
+    for (uint32_t i = 0; i < value.n_parts; i++)
+        value.is_open |= may_have_waited(&q, &value.parts[i]);
     keep_the_best(&q, &value);
     value.is_final = value.rule == OBS_ONCE && !stage_at(&q, value.parts[0].stage)->is_live;
     if (value.rule == OBS_COUNTER)

@@ -86,6 +86,7 @@ struct obs_live {
 struct obs_value {
     enum obs_rule rule;
     bool exists;
+    bool is_open; /* it depends on whether a claim was forgotten at the horizon */
     /* The last value; or a set's members; or the `once:` value followed by its defects; or the
      * totals, additions and decreases that a counter consists of. */
     struct obs_live *parts;
