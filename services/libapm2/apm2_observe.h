@@ -1,7 +1,7 @@
 /*
  * apm2_observe - observations: progress, counters and evidence that need no quorum.
  *
- *     apm2_observe_put, apm2_observe_add, apm2_observe_remove   one write
+ *     apm2_observe_put, apm2_observe_add, apm2_observe_subtract, apm2_observe_remove   one write
  *     apm2_observe_report   up to 1000 writes under one signature, files, and all options
  *     apm2_observe_get, apm2_observe_file   one id
  *     apm2_observe_read     lists, watches, conflicts, late writes and proofs
@@ -25,14 +25,19 @@ extern "C" {
 #define APM2_REPORT_ITEMS_MAX 1000
 #define APM2_FILE_BYTES_MAX 1048576
 
-enum apm2_observe_op { APM2_OBSERVE_PUT, APM2_OBSERVE_ADD, APM2_OBSERVE_REMOVE };
+enum apm2_observe_op {
+    APM2_OBSERVE_PUT,
+    APM2_OBSERVE_ADD,
+    APM2_OBSERVE_REMOVE,
+    APM2_OBSERVE_SUBTRACT, /* needs version 5 of the rules */
+};
 
 struct apm2_observation {
     enum apm2_observe_op op;
     const char *id;
     const char *kind; /* REMOVE: NULL for all kinds */
     const char *json; /* PUT: the value. REMOVE: one member of a set, or NULL */
-    uint64_t amount;  /* ADD */
+    uint64_t amount;  /* ADD, SUBTRACT */
     /* PUT: a file, or NULL. `json` is then NULL or an object, to which "sha256" and "size" are
      * added. */
     const void *file;
@@ -48,7 +53,10 @@ struct apm2_report {
     const char *request_id; /* additions that are repeated under it within 5 minutes count once */
     uint32_t copies;        /* nodes that must store it; 0: f + 1, or as many as can be reached */
     const char *space;      /* NULL: the session's */
-    uint64_t timeout_ms;    /* 0: 30 s */
+    uint64_t timeout_ms;    /* 0: 30 s. Nodes that answer BUSY are asked again for so long. */
+    /* Only with removals: spare what was stamped from this Unix time on. It may be up to 5 minutes
+     * ago. 0: now. */
+    uint64_t before_ms;
 };
 
 /* The result is {"nodes", "time_ms", "feed", "seq", "late"}. "late" counts this key's earlier
@@ -64,6 +72,9 @@ APM2_API uint32_t apm2_observe_put(struct apm2_session *session, const char *id,
                                    const char *json, struct apm2_error_detail *ret_detail);
 APM2_API uint32_t apm2_observe_add(struct apm2_session *session, const char *id, const char *kind,
                                    uint64_t amount, struct apm2_error_detail *ret_detail);
+APM2_API uint32_t apm2_observe_subtract(struct apm2_session *session, const char *id,
+                                        const char *kind, uint64_t amount,
+                                        struct apm2_error_detail *ret_detail);
 APM2_API uint32_t apm2_observe_remove(struct apm2_session *session, const char *id,
                                       const char *kind, struct apm2_error_detail *ret_detail);
 

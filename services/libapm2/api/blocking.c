@@ -236,6 +236,15 @@ uint32_t apm2_observe_add(struct apm2_session *session, const char *id, const ch
         ret_detail);
 }
 
+uint32_t apm2_observe_subtract(struct apm2_session *session, const char *id, const char *kind,
+                               uint64_t amount, struct apm2_error_detail *ret_detail)
+{
+    const struct apm2_observation item = {
+        .op = APM2_OBSERVE_SUBTRACT, .id = id, .kind = kind, .amount = amount};
+
+    return report_one(session, item, ret_detail);
+}
+
 uint32_t apm2_observe_remove(struct apm2_session *session, const char *id, const char *kind,
                              struct apm2_error_detail *ret_detail)
 {

@@ -16,7 +16,8 @@
 
 _Static_assert(APM2_REPORT_ITEMS_MAX == SIGNED_REPORT_ITEMS_MAX &&
                    APM2_FILE_BYTES_MAX == OBSERVATION_FILE_BYTES_MAX &&
-                   (int)APM2_OBSERVE_REMOVE == REPORT_REMOVE,
+                   (int)APM2_OBSERVE_REMOVE == REPORT_REMOVE &&
+                   (int)APM2_OBSERVE_SUBTRACT == REPORT_SUBTRACT,
                "as apm2_observe.h says");
 
 static enum apm_err describe_file(const struct apm2_observation *item, json_t *value,
@@ -35,11 +36,11 @@ static enum apm_err describe_file(const struct apm2_observation *item, json_t *v
     return APM_OK;
 }
 
-static enum apm_err encode_value(const struct apm2_observation *item, struct buf *bytes,
+enum apm_err report_encode_value(const struct apm2_observation *item, struct buf *bytes,
                                  struct error_detail *detail)
 {
     const struct span text = log_text(item->json == NULL && item->file != NULL ? "{}" : item->json);
-    json_t *value = item->op == APM2_OBSERVE_ADD ? json_integer((json_int_t)item->amount) : NULL;
+    json_t *value = report_op_is_amount(item->op) ? json_integer((json_int_t)item->amount) : NULL;
     struct error_detail cause = {"too long"};
     enum apm_err err = APM_OK;
 
@@ -66,7 +67,7 @@ static enum apm_err add_item(const struct apm2_observation *item, struct buf scr
                              struct buf *items, struct error_detail *detail)
 {
     buf_clear(&scratch[0]);
-    const enum apm_err err = encode_value(item, &scratch[0], detail);
+    const enum apm_err err = report_encode_value(item, &scratch[0], detail);
     const struct wire_reported reported = {
         item->op, log_text(item->kind), log_text(item->id), buf_span(&scratch[0]),
         span_of(item->file, item->file != NULL ? item->file_size : 0)};
@@ -97,14 +98,18 @@ bool report_build(const struct apm2_report *report, struct built_report *ret_bui
     enum apm_err err = APM_OK;
 
     *ret_built = (struct built_report){.items.max = FRAME_BYTES_MAX};
-    if (report->size < sizeof(*report))
+    if (report->size < offsetof(struct apm2_report, before_ms))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "size: set it to sizeof(struct apm2_report)");
     if (report->n_items == 0 || report->n_items > APM2_REPORT_ITEMS_MAX)
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a report has 1 to 1000 items");
     for (; err == APM_OK && ret_built->n < report->n_items; ret_built->n++) {
-        err = add_item(&report->items[ret_built->n], scratch, &ret_built->items, &detail);
-        ret_built->removes |= report->items[ret_built->n].op == APM2_OBSERVE_REMOVE;
+        const struct apm2_observation *item = &report->items[ret_built->n];
+        err = report->before_ms == 0 || item->op == APM2_OBSERVE_REMOVE
+                  ? add_item(item, scratch, &ret_built->items, &detail)
+                  : explain(&detail, APM_ERR_BAD_INPUT, "before_ms: is only for removals");
+        ret_built->removes |= item->op == APM2_OBSERVE_REMOVE;
+        ret_built->subtracts |= item->op == APM2_OBSERVE_SUBTRACT;
     }
     buf_release(&scratch[0]);
     buf_release(&scratch[1]);
@@ -118,7 +123,7 @@ bool report_assemble(const struct apm2_report *report, const struct built_report
                      struct wire_signed_report head, struct buf *ret_bytes,
                      struct apm2_error_detail *ret_detail)
 {
-    head.space = report->space != NULL ? log_text(report->space) : head.space;
+    head.space = log_text(report->space);
     head.instance = log_text(report->instance);
     head.writer =
         report->request_id != NULL ? mark_of(log_text(report->request_id)) << 1 : head.writer | 1;

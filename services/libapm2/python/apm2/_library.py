@@ -93,6 +93,7 @@ class Report(Structure):
         ("copies", ctypes.c_uint32),
         ("space", c_char_p),
         ("timeout_ms", c_uint64),
+        ("before_ms", c_uint64),
     ]
 
 

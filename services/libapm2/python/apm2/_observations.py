@@ -24,7 +24,7 @@ Json: TypeAlias = dict[str, Any]
 _T = TypeVar("_T")
 _P = ParamSpec("_P")
 
-_OPS = ("put", "add", "remove")
+_OPS = ("put", "add", "remove", "subtract")
 _ITEM_MEMBERS = {"op", "id", "kind", "value", "amount", "file"}
 _LIST, _GET, _WATCH, _CONFLICTS, _LATE, _FILE, _PROOF = range(7)
 _WAIT_MS = 5000
@@ -84,11 +84,14 @@ def _number(value: int, name: str, bits: int) -> int:
 def _item(item: Mapping[str, Any]) -> ReportItem:
     if item.get("op", "put") not in _OPS or "id" not in item or item.keys() - _ITEM_MEMBERS:
         raise Error("BAD_INPUT", f"an item has an id, an op of {_OPS}, and kind, value or amount")
+    op, amount = item.get("op", "put"), operator.index(item.get("amount", 1))
+    if op == "add" and amount < 0:
+        op, amount = "subtract", -amount
     made = ReportItem(
-        op=_OPS.index(item.get("op", "put")),
+        op=_OPS.index(op),
         id=_values.text(item["id"], "the id"),
         kind=_values.optional_text(item.get("kind"), "the kind"),
-        amount=_number(item.get("amount", 1), "the amount", 63),
+        amount=_number(amount, "the size of the amount", 63),
     )
     if item.get("value", _NOTHING) is not _NOTHING:
         made.json = json.dumps(item["value"]).encode()
@@ -169,12 +172,14 @@ class Requests:
         *,
         instance: str | None = None,
         request_id: str | None = None,
+        before_ms: int = 0,
         copies: int = 0,
         namespace: str | None = None,
         timeout: Duration | None = 30,
     ) -> Request[Reported]:
         """Up to 1000 writes under one signature. Each has "id" and "kind", "op" unless that is
-        "put", and "value", "amount" or "file". With `copies`, so many nodes must store them."""
+        "put", and "value", "amount" or "file". With `copies`, so many nodes must store them.
+        Removals spare what was stamped from `before_ms` on, a Unix time in the last 5 minutes."""
         made = [_item(item) for item in items]
         report = Report(
             size=ctypes.sizeof(Report),
@@ -185,6 +190,7 @@ class Requests:
             copies=_number(copies, "copies", 32),
             space=self._space(namespace),
             timeout_ms=_values.timeout_ms(timeout),
+            before_ms=_number(before_ms, "before_ms", 63),
         )
         return Request(library.apm2_call_report, report, _reported)
 
@@ -218,7 +224,8 @@ class Requests:
         namespace: str | None = None,
         timeout: Duration | None = 30,
     ) -> Request[Reported]:
-        """Adds to a counter. Repeated with its `request_id` within 5 minutes, it counts once."""
+        """Adds to a counter, or with a negative amount lowers it. Repeated with its `request_id`
+        within 5 minutes, it counts once."""
         item = {"op": "add", "id": id, "kind": kind, "amount": amount}
         return self.report(
             [item], request_id=request_id, copies=copies, namespace=namespace, timeout=timeout
