@@ -1,7 +1,10 @@
 /*
  * A client adds to a counter, and puts jobs of which it removes every other one. The first node
  * forks or withholds, and replays the client's reports until long after the horizon has passed
- * them. The last node misses several anchors.
+ * them. The last node misses several anchors. The rules are 4, or 5, or change on the way.
+ *
+ * Then the first node stops. The others must fall idle, replace a pruned anchor, and bring back a
+ * node whose database is new without any wrong answer from it.
  */
 #include "tests/exchange/anchors.h"
 
@@ -19,7 +22,9 @@
 #define AWAY_MS 90000u
 #define BACK_MS 220000u
 #define REPLAYS_END_MS 750000u
-#define END_MS 900000u
+#define END_MS 800000u
+#define SETTLE_MS 60000u
+#define NEVER_MS (10u * END_MS)
 
 struct sent_report {
     uint8_t bytes[256];
@@ -130,7 +135,7 @@ static bool find(struct merger *merger, uint32_t job, const char *kind,
     return cache_get(&merger->state.live, entry_key_span(&key), ret_entry);
 }
 
-static void check(struct world *world, const struct scene *scene, const struct node *node)
+static void check_values(struct world *world, const struct node *node)
 {
     struct merger *merger = node->hosting->merger;
     struct wire_state_entry entry = {.total = 0};
@@ -144,6 +149,15 @@ static void check(struct world *world, const struct scene *scene, const struct n
         if (job % 2 == 1 && (!is_there || entry.anchor == 0))
             world_fail(world, "job %u is not anchored on %s", job, node->name);
     }
+}
+
+static void check(struct world *world, const struct scene *scene, const struct node *node)
+{
+    const struct merger *merger = node->hosting->merger;
+
+    check_values(world, node);
+    if (follower_hindrance(&merger->follower) != NULL)
+        world_fail(world, "%s refuses reads", node->name);
     if (!hash_eq(&merger->state.base.id, &scene->ledger.is.manifest))
         world_fail(world, "%s lacks the state of the newest anchor", node->name);
     for (uint32_t i = 0; i < merger->state.n_feeds; i++)
@@ -154,6 +168,8 @@ static void check(struct world *world, const struct scene *scene, const struct n
 static void set_up(struct world *world, struct scene *scene)
 {
     const bool prunes = rng_chance(&world->rng, 500);
+    const uint64_t upgrades_ms[] = {0, rng_below(&world->rng, BACK_MS), NEVER_MS};
+    const uint64_t upgrade_ms = upgrades_ms[rng_below(&world->rng, N_ELEMENTS(upgrades_ms))];
     struct node *liar = &world->nodes[0];
 
     world->epoch_ms = UINT64_C(1700000000000);
@@ -164,7 +180,8 @@ static void set_up(struct world *world, struct scene *scene)
         scene->hostings[i] =
             (struct hosting){.world = world,
                              .tables = {.node = &world->nodes[i], .prunes = prunes},
-                             .ledger = &scene->ledger};
+                             .ledger = &scene->ledger,
+                             .upgrade_ms = upgrade_ms + rng_below(&world->rng, UPGRADE_SPREAD_MS)};
         buf_init(&scene->hostings[i].tables.manifest, MIB);
         world->nodes[i].hosting = &scene->hostings[i];
     }
@@ -175,19 +192,89 @@ static void set_up(struct world *world, struct scene *scene)
         node_start(world, &world->nodes[i]);
 }
 
+static void run_for(struct world *world, struct scene *scene, uint64_t ms)
+{
+    const uint64_t end_ms = world->now_ms + ms;
+
+    for (uint64_t at_ms = (world->now_ms / TICK_MS + 1) * TICK_MS;
+         at_ms <= end_ms && world->failure[0] == '\0'; at_ms += TICK_MS) {
+        world_run(world, at_ms);
+        world->now_ms = at_ms;
+        tick(world, scene);
+    }
+}
+
+static bool have_newest(const struct world *world, const struct scene *scene)
+{
+    for (uint32_t i = 0; i < world->n; i++)
+        if (world->nodes[i].lies == 0 &&
+            !hash_eq(&scene->hostings[i].merger->state.base.id, &scene->ledger.is.manifest))
+            return false;
+    return true;
+}
+
+/* A liar may cause an anchor at any moment, and the nodes need a little time to adopt it. */
+static void check_all(struct world *world, struct scene *scene)
+{
+    for (uint64_t ms = 0; ms < SETTLE_MS && world->failure[0] == '\0' && !have_newest(world, scene);
+         ms += TICK_MS)
+        run_for(world, scene, TICK_MS);
+    for (uint32_t i = 0; i < world->n; i++)
+        if (world->nodes[i].lies == 0 && world->failure[0] == '\0')
+            check(world, scene, &world->nodes[i]);
+}
+
+static void stop_until(struct world *world, uint32_t index, uint64_t until_ms)
+{
+    node_stop(&world->nodes[index]);
+    for (uint32_t i = 0; i < world->n; i++)
+        world_note_trouble(world, index, i, until_ms);
+}
+
+static void check_idle(struct world *world, struct scene *scene)
+{
+    for (uint32_t i = 0; i < world->n; i++)
+        if (world->nodes[i].lies != 0)
+            stop_until(world, i, NEVER_MS);
+    run_for(world, scene, SETTLE_MS);
+    const uint64_t last = scene->ledger.is.number;
+    scene->hostings[world->n - 1].pruned = last;
+    run_for(world, scene, 2 * SETTLE_MS);
+    if (scene->ledger.is.number != last + 1)
+        world_fail(world, "an idle cluster replaces a pruned anchor by %" PRIu64,
+                   scene->ledger.is.number - last);
+}
+
+static void check_new_database(struct world *world, struct scene *scene)
+{
+    struct node *node = &world->nodes[world->n - 1];
+    struct hosting *hosting = node->hosting;
+
+    stop_until(world, node->index, NEVER_MS);
+    shelf_release(&node->shelf);
+    tables_release(&hosting->tables);
+    hosting->tables = (struct tables){.node = node};
+    buf_init(&hosting->tables.manifest, MIB);
+    hosting->ledger_from_ms = world->now_ms + rng_below(&world->rng, 10000);
+    node_start(world, node);
+    for (uint64_t ms = 0; ms < SETTLE_MS / 3; ms += TICK_MS) {
+        run_for(world, scene, TICK_MS);
+        if (follower_hindrance(&hosting->merger->follower) == NULL)
+            check_values(world, node);
+    }
+    check_all(world, scene);
+}
+
 void anchors_run(struct world *world)
 {
     struct scene *scene = mem_new(1, sizeof(*scene));
 
     set_up(world, scene);
-    for (uint64_t at_ms = TICK_MS; at_ms <= END_MS && world->failure[0] == '\0'; at_ms += TICK_MS) {
-        world_run(world, at_ms);
-        world->now_ms = at_ms;
-        tick(world, scene);
-    }
+    run_for(world, scene, END_MS);
+    check_all(world, scene);
+    check_idle(world, scene);
+    check_new_database(world, scene);
     for (uint32_t i = 0; i < world->n; i++) {
-        if (world->nodes[i].lies == 0 && world->failure[0] == '\0')
-            check(world, scene, &world->nodes[i]);
         mergers_stop(&world->nodes[i]);
         tables_release(&scene->hostings[i].tables);
         world->nodes[i].hosting = NULL;

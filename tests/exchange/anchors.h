@@ -8,6 +8,8 @@
 #include "tests/exchange/world.h"
 
 #define ROWS_MAX 4096u
+/* Within this time all nodes learn of new rules. */
+#define UPGRADE_SPREAD_MS 5000u
 
 /* tables.c: a merger's database. It survives crashes, which come only between turns. */
 struct tables {
@@ -33,6 +35,9 @@ struct hosting {
     struct merger *merger; /* NULL: down */
     struct anchor_copy *ledger;
     uint64_t due_ms;
+    uint64_t upgrade_ms;     /* when the node learns of the rules 5 */
+    uint64_t ledger_from_ms; /* until then its consensus knows no anchor */
+    uint64_t pruned;         /* the number of the last anchor that its consensus has pruned */
 };
 
 /* mergers.c: what link/worker_link.c and consensus do. Without `node->hosting`, nothing. */

@@ -125,5 +125,6 @@ int main(int argc, char **argv)
             return 1;
     (void)printf("%" PRIu64 " seeds: equal state, %s, nobody honest accused\n", n,
                  has_anchors ? "exact values" : "silence");
+    (void)printf("%" PRIu64 " passed, 0 failed\n", n);
     return 0;
 }

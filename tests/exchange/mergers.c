@@ -5,6 +5,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/cert/cert.h"
+#include "common/pure/governance/rules.h"
 #include "services/anti-entropy/merged/live.h"
 #include "tests/exchange/anchors.h"
 
@@ -53,6 +54,22 @@ void mergers_feed(struct node *node, const struct feed *feed)
                                                     feed->durable.fork_at}});
 }
 
+static uint64_t rules_of(const struct hosting *hosting)
+{
+    return hosting->world->now_ms >= hosting->upgrade_ms ? RULES_LAWFUL_MERGE : RULES_REPORTS;
+}
+
+static void follow_rules(struct node *node)
+{
+    static struct worker_config config;
+
+    if (node->hosting->merger->state.config.rules == rules_of(node->hosting))
+        return;
+    config = node->hosting->merger->state.config;
+    config.rules = rules_of(node->hosting);
+    mergers_tell(node, &(struct to_worker){.kind = TO_WORKER_CONFIG, .config = &config});
+}
+
 void mergers_start(struct node *node)
 {
     static struct worker_config config;
@@ -65,6 +82,7 @@ void mergers_start(struct node *node)
                                     .n = world->n,
                                     .n_founders = world->n,
                                     .self = node->index,
+                                    .rules = rules_of(hosting),
                                     .has_anchors = true,
                                     .cut_bytes_max = 32u * KIB,
                                     .interval_ms = 30000,
@@ -99,6 +117,7 @@ void mergers_turn(struct node *node)
 {
     struct hosting *hosting = node->hosting;
 
+    follow_rules(node);
     if (now_ms(hosting) < hosting->due_ms)
         return;
     (void)live_merge(&hosting->merger->state, 100);
@@ -140,9 +159,18 @@ static void ask_consensus(struct node *node, struct span frame)
                                         buf_span(&ledger->bytes)};
         if (hash_eq(&message.anchor_query.known, &news.manifest))
             news.anchor.size = 0;
+        if (world->now_ms < node->hosting->ledger_from_ms)
+            news = (struct wire_anchor_news){.seq = 0};
         answer(node, WIRE_anchor_news, &news);
+        if (news.seq > 0 && news.seq == node->hosting->pruned)
+            answer(node, WIRE_anchor_pruned, &(struct wire_anchor_pruned){news.manifest});
     } else if (message.id == WIRE_anchor_sign) {
         MUST(anchor_copy_set(&asked, message.anchor_sign.anchor));
+        if (world->now_ms > node->hosting->upgrade_ms + 1000 &&
+            memmem(asked.bytes.data, asked.bytes.size, "kernel", 6) != NULL)
+            world_fail(world, "%s signs an anchor that names a namespace", node->name);
+        if (world->now_ms + UPGRADE_SPREAD_MS < node->hosting->upgrade_ms && asked.is_sealed)
+            world_fail(world, "%s seals a cut under the rules 4", node->name);
         sign(node, &asked.content);
     } else {
         MUST(anchor_copy_set(&asked, message.anchor_submit.anchor));

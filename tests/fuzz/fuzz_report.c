@@ -27,6 +27,18 @@ static void read_feeds(const struct blobs *feeds)
         (void)merkle_frontier_root(&feed.edge.tree);
 }
 
+static void read_sealed(struct span input)
+{
+    uint8_t restored[CUT_FEED_BYTES_MAX];
+    struct wire_sealed_cut cut;
+    struct sealed feed;
+
+    if (!sealed_cut_decode(input, &cut))
+        return;
+    for (size_t cursor = 0; sealed_next(&cut.feeds, &cursor, &feed);)
+        (void)sealed_restore(&feed, span_of("kernel", 6), restored);
+}
+
 static void run(struct span input)
 {
     const struct wire_feed_record record = {.space = span_of("kernel", 6), .payload = input};
@@ -42,6 +54,7 @@ static void run(struct span input)
         read_feeds(&cut.feeds);
     if (manifest_decode(input, &manifest))
         read_feeds(&manifest.feeds);
+    read_sealed(input);
     (void)anchored_decode(input, &feed);
     MUST(entry_key_names(input, &names) <= input.size);
 }

@@ -1,17 +1,18 @@
 #include "common/pure/observe/cut.h"
 
 #include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
 #include "common/pure/observe/report.h"
 
 /* For a report between its admission and its record, and for clocks that differ. */
 #define SLACK_MS 60000u
+#define ALL_FLAGS (ANCHORED_CLOSED | ANCHORED_OLDEST | ANCHORED_UNMOVED)
 
 bool anchored_decode(struct span bytes, struct anchored *ret_feed)
 {
     struct wire_anchored_feed feed;
 
-    if (wire_decode_as(WIRE_anchored_feed, bytes, &feed) != WIRE_OK ||
-        feed.flags > (ANCHORED_CLOSED | ANCHORED_OLDEST | ANCHORED_UNMOVED) ||
+    if (wire_decode_as(WIRE_anchored_feed, bytes, &feed) != WIRE_OK || feed.flags > ALL_FLAGS ||
         feed_head_decode(feed.head, &ret_feed->head) != FEED_OK)
         return false;
     const struct feed_name name = feed_head_name(&ret_feed->head);
@@ -76,6 +77,72 @@ struct hash manifest_state(const struct wire_feed_manifest *manifest)
         merkle_frontier_append(&tree, &roots[i]);
     return merkle_frontier_root(&tree);
 }
+
+/* ---- sealed cuts ---- */
+
+size_t cut_feed_encode(struct span head, uint64_t flags, bool is_sealed,
+                       uint8_t out[CUT_FEED_BYTES_MAX])
+{
+    uint8_t bytes[FEED_HEAD_BYTES_MAX];
+    struct wire_feed_head nameless;
+
+    if (!is_sealed)
+        return wire_encode(WIRE_anchored_feed,
+                           &(struct wire_anchored_feed){.head = head, .flags = flags}, out,
+                           CUT_FEED_BYTES_MAX);
+    MUST(feed_head_decode(head, &nameless) == FEED_OK);
+    const struct feed_name name = feed_head_name(&nameless);
+    nameless.space.size = 0;
+    const struct wire_sealed_feed sealed = {feed_id(&name), flags,
+                                            span_of(bytes, feed_head_encode(&nameless, bytes))};
+    return wire_encode(WIRE_sealed_feed, &sealed, out, CUT_FEED_BYTES_MAX);
+}
+
+bool sealed_next(const struct blobs *feeds, size_t *cursor, struct sealed *ret_feed)
+{
+    struct wire_sealed_feed feed;
+    struct wire_feed_head head;
+    struct span bytes;
+
+    if (!blobs_next(feeds, cursor, &bytes) ||
+        wire_decode_as(WIRE_sealed_feed, bytes, &feed) != WIRE_OK || feed.flags > ALL_FLAGS ||
+        wire_decode_as(WIRE_feed_head, feed.head, &head) != WIRE_OK || head.space.size > 0)
+        return false;
+    *ret_feed = (struct sealed){feed.feed, feed.flags, head};
+    return true;
+}
+
+bool sealed_cut_decode(struct span bytes, struct wire_sealed_cut *ret_cut)
+{
+    struct hash last = {{0}};
+    struct sealed feed;
+    size_t cursor = 0;
+
+    if (wire_decode_as(WIRE_sealed_cut, bytes, ret_cut) != WIRE_OK)
+        return false;
+    for (uint32_t i = 0; i < ret_cut->feeds.n; i++) {
+        if (!sealed_next(&ret_cut->feeds, &cursor, &feed) || feed_id_cmp(&last, &feed.id) >= 0)
+            return false;
+        last = feed.id;
+    }
+    return are_marks(ret_cut->validators);
+}
+
+/* A head has only one encoding, so its author's signature fits the restored bytes. */
+size_t sealed_restore(const struct sealed *feed, struct span space, uint8_t out[CUT_FEED_BYTES_MAX])
+{
+    struct wire_feed_head head = feed->head;
+    uint8_t bytes[FEED_HEAD_BYTES_MAX];
+    struct anchored restored;
+
+    head.space = space;
+    const size_t size =
+        cut_feed_encode(span_of(bytes, feed_head_encode(&head, bytes)), feed->flags, false, out);
+    return anchored_decode(span_of(out, size), &restored) && hash_eq(&restored.id, &feed->id) ? size
+                                                                                              : 0;
+}
+
+/* ---- horizons ---- */
 
 static uint64_t before(uint64_t time_ms, uint64_t span_ms)
 {

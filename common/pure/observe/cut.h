@@ -34,6 +34,30 @@ struct hash manifest_id(struct span bytes);
 /* The root over the roots of the buckets: an anchor's `state`. */
 struct hash manifest_state(const struct wire_feed_manifest *manifest);
 
+/* A sealed cut names its feeds by their ids, because proofs show it to readers of any namespace. */
+struct sealed {
+    struct hash id;
+    uint64_t flags;
+    struct wire_feed_head head; /* without its namespace */
+};
+
+/* The most that a feed takes in a cut beside its head, including its frame in the list. */
+#define CUT_FEED_EXTRA_BYTES 48u
+#define CUT_FEED_BYTES_MAX (FEED_HEAD_BYTES_MAX + CUT_FEED_EXTRA_BYTES)
+#define CUT_FEEDS_MAX 512u
+
+/* Encodes a valid head as a feed of a cut, and returns the size. */
+size_t cut_feed_encode(struct span head, uint64_t flags, bool is_sealed,
+                       uint8_t out[CUT_FEED_BYTES_MAX]);
+/* Checks the form of all feeds, and their order. */
+bool sealed_cut_decode(struct span bytes, struct wire_sealed_cut *ret_cut);
+/* Start with *cursor = 0. */
+bool sealed_next(const struct blobs *feeds, size_t *cursor, struct sealed *ret_feed);
+/* Encodes the feed as an open cut has it. Returns 0 unless this namespace gives a valid head with
+ * the feed's id. */
+size_t sealed_restore(const struct sealed *feed, struct span space,
+                      uint8_t out[CUT_FEED_BYTES_MAX]);
+
 struct horizon_facts {
     const struct wire_feed_manifest *base;
     uint64_t now_ms;

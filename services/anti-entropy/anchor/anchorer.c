@@ -1,312 +1,231 @@
-/* Collects a quorum's signatures of the next anchor.
- *
- * A node that needs one calls, and the others join in. Once a quorum has called, the validators
- * propose in turn. A validator may sign several proposals: each is a true statement, and the ledger
- * takes the first. */
 #include "services/anti-entropy/anchor/anchorer.h"
 
-#include "common/pure/base/must.h"
-#include "common/pure/cert/cert.h"
+#include "common/platform/os/log.h"
+#include "common/pure/governance/rules.h"
+#include "services/anti-entropy/anchor/proposal.h"
 
-#define CALL_MS 1000u
-#define PRESENT_MS 4000u
-/* For the calls of the others, and after a quorum's votes for the last ones. */
-#define GATHER_MS 300u
-#define UNANIMITY_MS 1500u
-#define VOTES_MS 10000u
-#define SUBMIT_MS 5000u
-#define ORDERING_MS 30000u
-#define GAP_MIN_MS 1000u
-/* A tiny retention does not cause an anchor for every report. */
-#define FILLING_BYTES_MIN (256u * KIB)
-/* Computing anchors takes at most about one part in so many of the worker's time. */
-#define DUTY 4u
+_Static_assert(2 * FEEDS_MAX <= VIEW_FEEDS_MAX, "a view has all feeds of the merged state");
 
-static uint32_t quorum_of(const struct anchorer *anchorer)
-{
-    return quorum_size(anchorer->state->config.n);
-}
+/* ---- facts ---- */
 
-static bool is_present(const struct anchorer *anchorer, uint32_t i)
+static struct anchor_view view_without_feeds(const struct anchorer *anchorer)
 {
     const struct merged_state *state = anchorer->state;
+    const struct worker_config *config = &state->config;
+    const struct follower *follower = anchorer->follower;
 
-    return i == state->config.self ||
-           (anchorer->peers[i].called_number == anchorer->round.number &&
-            merged_now_ms(state) < anchorer->peers[i].called_ms + PRESENT_MS + 2 * state->draft_ms);
+    return (struct anchor_view){
+        .now_ms = merged_now_ms(state),
+        .wall_ms = merged_wall_ms(state),
+        .chain = config->chain,
+        .n = config->n,
+        .self = config->self,
+        .validators = merged_validators(state),
+        .signers = config->signers,
+        .feed_keys = &config->feed_keys,
+        .seals = config->rules >= RULES_LAWFUL_MERGE || follower->ledger.is_sealed,
+        .cut_bytes_max = config->cut_bytes_max,
+        .interval_ms = config->interval_ms,
+        .patience_ms = config->horizon_ms,
+        .history_bytes_max = merged_history_max(state),
+        .drops_history = config->keep_ms > 0 || config->keep_bytes > 0,
+        .ledger_number = follower->ledger.is.number,
+        .ledger_manifest = follower->ledger.is.manifest,
+        .is_ledger_sealed = follower->ledger.is_sealed,
+        .is_ledger_pruned = follower->is_pruned,
+        .base = &state->base.is,
+        .base_id = state->base.id,
+        .is_current = follower_is_current(follower),
+        .adopted_ms = state->adopted_ms,
+        .draft_ms = state->draft_ms,
+        .expiry_ms = state->expiry_ms,
+        .is_short_of_room = state->is_short_of_room,
+        .do_all_answer = follower_hears_all(follower),
+    };
 }
 
-static uint32_t count_present(const struct anchorer *anchorer)
+static struct anchor_view view_of(struct anchorer *anchorer)
 {
-    uint32_t n = 0;
+    struct anchor_view view = view_without_feeds(anchorer);
 
-    for (uint32_t i = 0; i < anchorer->state->config.n; i++)
-        n += is_present(anchorer, i);
-    return n;
-}
-
-/* The validators take turns at going first, so that none can leave records out for long. */
-static uint64_t turn_ms(const struct anchorer *anchorer, uint32_t validator)
-{
-    const struct merged_state *state = anchorer->state;
-    uint64_t at_ms = anchorer->round.quorum_ms;
-
-    MUST(state->config.n > 0 && validator < state->config.n);
-    for (uint64_t i = anchorer->round.number; i % state->config.n != validator; i++)
-        if (is_present(anchorer, (uint32_t)(i % state->config.n)))
-            at_ms += ROUND_TURN_MS + 2 * state->draft_ms;
-    return at_ms;
-}
-
-static bool is_needed(struct anchorer *anchorer, uint64_t now_ms)
-{
-    struct merged_state *state = anchorer->state;
-    const uint64_t self = mark_at(merged_validators(state), state->config.self);
-    bool has_news = false, has_fork = false;
-    uint64_t own_room = 0;
-
-    for (uint32_t i = 0; i < state->n_feeds; i++) {
-        const struct merged_feed *feed = state->feeds[i];
-        has_news |= merged_has_news(feed);
-        has_fork |= merged_has_news(feed) && feed->fork_at > feed->anchored_size;
-        own_room += feed->author == self && feed->is_telemetry ? feed->merged_room : 0;
+    view.feeds = anchorer->feeds;
+    view.n_feeds = anchorer->state->n_feeds;
+    for (uint32_t i = 0; i < view.n_feeds; i++) {
+        const struct merged_feed *feed = anchorer->state->feeds[i];
+        anchorer->feeds[i] = (struct feed_view){
+            .id = feed->id,
+            .author = feed->author,
+            .space = feed->space,
+            .incarnation = feed->incarnation,
+            .size = feed->size,
+            .anchored_size = feed->anchored_size,
+            .fork_at = feed->fork_at,
+            .forked_ms = feed->forked_ms,
+            .is_telemetry = feed->is_telemetry,
+            .is_matched = feed->is_matched,
+            .is_retired = feed->is_retired,
+            .head = span_of(feed->head, feed->head_size),
+            .unanchored_bytes = feed->merged_room,
+            .is_closed = (feed->flags & ANCHORED_CLOSED) != 0,
+            .has_news = merged_has_news(feed),
+        };
     }
-    if (!has_news || anchorer->news_ms == 0)
-        anchorer->news_ms = has_news ? now_ms : 0;
-    const bool is_filling =
-        own_room > merged_history_max(state) / 2 && own_room > FILLING_BYTES_MIN;
-    return has_fork || now_ms < anchorer->wanted_until_ms || is_filling ||
-           propose_may_retire(anchorer) ||
-           (has_news && now_ms >= anchorer->news_ms + state->config.interval_ms);
+    return view;
 }
 
-/* Setbacks last while their author's fork does. */
-static void begin_number(struct anchorer *anchorer, uint64_t number)
-{
-    struct merged_state *state = anchorer->state;
+/* ---- actions ---- */
 
-    buf_release(&anchorer->round.own.bytes);
-    anchorer->round = (struct round){.number = number};
-    for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
-        bool has_fork = false;
-        anchorer->peers[i].was_served = false;
-        for (uint32_t k = 0; k < state->n_feeds; k++)
-            has_fork |= state->feeds[k]->author == anchorer->setbacks[i].author &&
-                        state->feeds[k]->fork_at > state->feeds[k]->anchored_size;
-        if (!has_fork || anchorer->setbacks[i].n >= SETBACKS_MAX)
-            anchorer->setbacks[i] = (struct setback){0, 0};
-    }
+static void ask_to_sign(struct merged_state *state, const struct anchor_copy *anchor)
+{
+    merged_send(state, MERGED_TO_CONSENSUS, WIRE_anchor_sign,
+                &(struct wire_anchor_sign){buf_span(&anchor->bytes)});
 }
 
-/* ---- as a signer ---- */
-
-static void consider(struct anchorer *anchorer, uint32_t from)
+static void judge(struct anchorer *anchorer, const struct anchor_view *view, uint32_t peer)
 {
     struct merged_state *state = anchorer->state;
-    struct round_peer *peer = &anchorer->peers[from];
-    const uint64_t began_ms = merged_now_ms(state);
-    uint64_t author = 0;
+    struct anchor_copy *proposal = &anchorer->proposals[peer];
+    const struct anchor_judgement judgement = anchor_examine(state, view, peer, proposal);
+    const struct anchor_view after = view_without_feeds(anchorer);
 
-    if (peer->proposal.bytes.size == 0 || peer->proposal.is.number != anchorer->round.number ||
-        began_ms < peer->judge_ms || began_ms < turn_ms(anchorer, from))
+    round_judged(&anchorer->round, &after, peer, judgement.verdict, after.now_ms - view->now_ms);
+    switch (judgement.verdict) {
+    case ANCHOR_EARLY:
+        merged_emit(state, (struct to_loop){.kind = TO_LOOP_HURRY});
         return;
-    const enum judgement judgement = judge_proposal(anchorer, from, &author);
-    const uint64_t now_ms = merged_now_ms(state);
-    peer->judge_ms = now_ms + DUTY * (now_ms - began_ms);
-    if (judgement == JUDGED_EARLY)
-        return;
-    if (judgement == JUDGED_BAD) {
+    case ANCHOR_BAD:
+        LOG_INFO("anchor_not_signed", F_U64("proposer", peer), F_STR("reason", judgement.flaw));
         merged_send(
-            state, from, WIRE_anchor_vote,
-            &(struct wire_anchor_vote){.content = peer->proposal.content, .author = author});
-    } else {
-        peer->signing = peer->proposal.content;
-        merged_send(state, MERGED_TO_CONSENSUS, WIRE_anchor_sign,
-                    &(struct wire_anchor_sign){buf_span(&peer->proposal.bytes)});
-        if (!peer->was_served)
-            anchorer->round.propose_ms = now_ms + 2 * (ROUND_TURN_MS + state->draft_ms);
-        peer->was_served = true;
+            state, peer, WIRE_anchor_vote,
+            &(struct wire_anchor_vote){.content = proposal->content, .author = judgement.author});
+        break;
+    case ANCHOR_GOOD:
+        anchorer->signing[peer] = proposal->content;
+        ask_to_sign(state, proposal);
+        break;
     }
-    buf_release(&peer->proposal.bytes);
+    anchor_copy_release(proposal);
 }
 
-/* ---- as the proposer ---- */
-
-static uint32_t n_needed(const struct anchorer *anchorer)
+static void propose(struct anchorer *anchorer, const struct anchor_view *view, enum horizon_aim aim)
 {
-    return anchorer->round.own.is.unanimous != 0 ? anchorer->state->config.n : quorum_of(anchorer);
-}
+    const struct own_proposal own =
+        anchor_propose(anchorer->state, view, &anchorer->round.setbacks, aim, &anchorer->own);
+    const struct anchor_view after = view_without_feeds(anchorer);
 
-static void take_vote(struct anchorer *anchorer, uint32_t from, const struct wire_anchor_vote *vote)
-{
-    struct merged_state *state = anchorer->state;
-    struct round *round = &anchorer->round;
-    const struct approval *approval = (const void *)vote->signature.data;
-    const uint64_t now_ms = merged_now_ms(state);
-
-    if (round->own.bytes.size == 0 || !hash_eq(&vote->content, &round->own.content) ||
-        (round->voted >> from & 1) != 0 || round->signatures.n >= n_needed(anchorer))
+    round_proposed(&anchorer->round, &after, &own);
+    if (!own.is_made)
         return;
-    round->voted |= UINT64_C(1) << from;
-    if (vote->signature.size == sizeof(*approval) &&
-        key_eq(&approval->key, &state->config.signers[from]) &&
-        approval_verify(approval, &state->config.chain, &vote->content))
-        (void)approvals_add(&round->signatures, approval);
-    else
-        round->blamed[round->n_refusals++] = vote->author;
-    if (round->signatures.n >= n_needed(anchorer))
-        round->end_ms = now_ms + ORDERING_MS;
-    else if (round->n_refusals > state->config.n - n_needed(anchorer))
-        round->end_ms = now_ms;
-    else if ((uint32_t)__builtin_popcountll(round->voted) == quorum_of(anchorer))
-        round->end_ms =
-            now_ms + UNANIMITY_MS + state->draft_ms + (round->n_refusals > 0 ? MERGED_LACK_MS : 0);
-}
-
-/* A liar may blame anybody, so each failure follows only one refusal, and the refusals take turns.
- */
-static void give_up(struct anchorer *anchorer, uint64_t now_ms)
-{
-    struct round *round = &anchorer->round;
-
-    if (round->n_refusals > 0 && round->own.is.unanimous == 0)
-        propose_set_back(anchorer,
-                         round->blamed[(round->number + round->n_failures) % round->n_refusals]);
-    round->n_failures++;
-    if (round->own.is.unanimous == 0)
-        round->propose_ms = now_ms + ROUND_TURN_MS + DUTY * anchorer->state->draft_ms;
-    buf_release(&round->own.bytes);
-}
-
-static void begin_proposal(struct anchorer *anchorer)
-{
-    struct merged_state *state = anchorer->state;
-    struct round *round = &anchorer->round;
-
-    round->voted = round->submit_ms = round->signatures.n = round->n_refusals = 0;
-    if (!propose(anchorer, round->n_failures == 0 && count_present(anchorer) == state->config.n)) {
-        give_up(anchorer, merged_now_ms(state));
-        return;
-    }
-    const struct span bytes = buf_span(&round->own.bytes);
-    round->end_ms = merged_now_ms(state) + VOTES_MS + DUTY * state->draft_ms;
-    merged_send(state, EXCHANGE_TO_ALL, WIRE_anchor_proposal,
-                &(struct wire_anchor_proposal){bytes});
-    merged_send(state, MERGED_TO_CONSENSUS, WIRE_anchor_sign, &(struct wire_anchor_sign){bytes});
+    merged_send(anchorer->state, EXCHANGE_TO_ALL, WIRE_anchor_proposal,
+                &(struct wire_anchor_proposal){buf_span(&anchorer->own.bytes)});
+    ask_to_sign(anchorer->state, &anchorer->own);
 }
 
 static void submit(struct anchorer *anchorer)
 {
-    struct payload_ObservationsAnchored anchor = anchorer->round.own.is;
+    struct payload_ObservationsAnchored anchor = anchorer->own.is;
     struct buf bytes;
 
-    anchor.signatures = approvals_bytes(&anchorer->round.signatures);
+    anchor.signatures = approvals_bytes(&anchorer->round.attempt.signatures);
     anchor_payload(&anchor, &bytes);
     merged_send(anchorer->state, MERGED_TO_CONSENSUS, WIRE_anchor_submit,
                 &(struct wire_anchor_submit){buf_span(&bytes)});
     buf_release(&bytes);
-    anchorer->round.submit_ms = merged_now_ms(anchorer->state) + SUBMIT_MS;
 }
 
-static void lead(struct anchorer *anchorer)
+/* Returns false if there was nothing to do. */
+static bool act(struct anchorer *anchorer, const struct anchor_view *view,
+                struct round_action action)
 {
-    const struct round *round = &anchorer->round;
-    const uint64_t now_ms = merged_now_ms(anchorer->state);
-
-    if (round->own.bytes.size == 0) {
-        if (now_ms >= round->propose_ms &&
-            now_ms >= turn_ms(anchorer, anchorer->state->config.self) + GATHER_MS)
-            begin_proposal(anchorer);
-    } else if (now_ms >= round->end_ms) {
-        give_up(anchorer, now_ms);
-    } else if (round->signatures.n >= n_needed(anchorer) && now_ms >= round->submit_ms) {
+    switch (action.kind) {
+    case ROUND_WAIT:
+        return false;
+    case ROUND_CALL:
+        merged_send(anchorer->state, EXCHANGE_TO_ALL, WIRE_anchor_call,
+                    &(struct wire_anchor_call){anchorer->round.number});
+        break;
+    case ROUND_JUDGE:
+        judge(anchorer, view, action.peer);
+        break;
+    case ROUND_PROPOSE:
+        propose(anchorer, view, action.aim);
+        break;
+    case ROUND_SUBMIT:
         submit(anchorer);
+        break;
     }
-}
-
-/* ---- inputs ---- */
-
-void anchorer_signed(struct anchorer *anchorer, const struct wire_anchor_vote *vote)
-{
-    struct merged_state *state = anchorer->state;
-
-    take_vote(anchorer, state->config.self, vote);
-    for (uint32_t i = 0; i < state->config.n; i++)
-        if (hash_eq(&anchorer->peers[i].signing, &vote->content))
-            merged_send(state, i, WIRE_anchor_vote, vote);
-}
-
-void anchorer_take(struct anchorer *anchorer, uint32_t peer, const struct wire_message *message)
-{
-    struct merged_state *state = anchorer->state;
-    struct round_peer *from = &anchorer->peers[peer];
-
-    if (message->id == WIRE_anchor_vote) {
-        take_vote(anchorer, peer, &message->anchor_vote);
-    } else if (message->id == WIRE_anchor_proposal) {
-        if (!anchor_copy_set(&from->proposal, message->anchor_proposal.anchor))
-            merged_strike(state, peer, "a malformed anchor");
-        from->proposal.came_ms = from->called_ms = merged_now_ms(state);
-    } else if (message->id == WIRE_anchor_call) {
-        /* The first call may just be faster than this node's ledger. */
-        if (message->anchor_call.number == from->called_number &&
-            from->called_number > anchorer->round.number && !follower_is_behind(anchorer->follower))
-            follower_survey(anchorer->follower);
-        from->called_number = message->anchor_call.number;
-        from->called_ms = merged_now_ms(state);
-    }
+    return true;
 }
 
 void anchorer_turn(struct anchorer *anchorer)
 {
-    struct merged_state *state = anchorer->state;
-    struct round *round = &anchorer->round;
-    const uint64_t now_ms = merged_now_ms(state);
-    const uint64_t last = state->base.is.number > anchorer->follower->ledger.is.number
-                              ? state->base.is.number
-                              : anchorer->follower->ledger.is.number;
+    struct anchor_view view = view_of(anchorer);
 
-    if (anchorer->n_adopted != state->n_adopted)
-        anchorer->news_ms = anchorer->wanted_until_ms = 0;
-    anchorer->n_adopted = state->n_adopted;
-    if (state->config.self >= state->config.n)
-        return;
-    if (round->number != last + 1)
-        begin_number(anchorer, last + 1);
-    const bool is_called = is_needed(anchorer, now_ms) || count_present(anchorer) > 1;
-    if (!follower_is_current(anchorer->follower) ||
-        now_ms < state->adopted_ms + GAP_MIN_MS + 2 * state->draft_ms ||
-        (round->began_ms == 0 && !is_called))
-        return;
-    if (round->began_ms == 0)
-        round->began_ms = now_ms;
-    if (now_ms >= round->call_ms) {
-        round->call_ms = now_ms + CALL_MS;
-        merged_send(state, EXCHANGE_TO_ALL, WIRE_anchor_call,
-                    &(struct wire_anchor_call){round->number});
+    if (anchorer->n_adopted != anchorer->state->n_adopted) {
+        anchorer->n_adopted = anchorer->state->n_adopted;
+        anchorer->due_ms = 0;
+        need_renew(&anchorer->need);
     }
-    const bool has_quorum = count_present(anchorer) >= quorum_of(anchorer);
-    if (round->quorum_ms == 0 && has_quorum)
-        round->quorum_ms = now_ms;
-    for (uint32_t i = 0; round->quorum_ms != 0 && i < state->config.n; i++)
-        consider(anchorer, (uint32_t)((round->number + i) % state->config.n));
-    if (has_quorum || round->own.bytes.size > 0)
-        lead(anchorer);
+    if (view.self >= view.n)
+        return;
+    const enum anchor_reason reason = need_of_anchor(&anchorer->need, &view);
+    const bool is_needed = reason != ANCHOR_NOT_NEEDED && reason != ANCHOR_IF_ALL_ANSWER;
+    if (reason == ANCHOR_IF_ALL_ANSWER)
+        follower_probe(anchorer->follower);
+    if (!is_needed && !anchorer->round.progress.has_begun &&
+        !follower_is_behind(anchorer->follower))
+        anchorer->due_ms = 0;
+    else if (anchorer->due_ms == 0)
+        anchorer->due_ms = view.now_ms;
+    while (act(anchorer, &view, round_next(&anchorer->round, &view, is_needed)))
+        view = view_of(anchorer);
+}
+
+/* ---- messages ---- */
+
+void anchorer_signed(struct anchorer *anchorer, const struct wire_anchor_vote *vote)
+{
+    const struct anchor_view view = view_without_feeds(anchorer);
+
+    round_take_vote(&anchorer->round, &view, view.self, vote);
+    for (uint32_t i = 0; i < view.n; i++)
+        if (hash_eq(&anchorer->signing[i], &vote->content))
+            merged_send(anchorer->state, i, WIRE_anchor_vote, vote);
+}
+
+void anchorer_take(struct anchorer *anchorer, uint32_t peer, const struct wire_message *message)
+{
+    const struct anchor_view view = view_without_feeds(anchorer);
+    struct anchor_copy *proposal = &anchorer->proposals[peer];
+
+    if (message->id == WIRE_anchor_vote) {
+        round_take_vote(&anchorer->round, &view, peer, &message->anchor_vote);
+    } else if (message->id == WIRE_anchor_proposal) {
+        if (!anchor_copy_set(proposal, message->anchor_proposal.anchor))
+            merged_strike(anchorer->state, peer, "a malformed anchor");
+        proposal->came_ms = view.now_ms;
+        round_take_proposal(&anchorer->round, &view, peer, proposal->is.number);
+    } else if (message->id == WIRE_anchor_call) {
+        const bool is_ahead =
+            round_take_call(&anchorer->round, &view, peer, message->anchor_call.number);
+        if (is_ahead && !follower_is_behind(anchorer->follower))
+            follower_survey(anchorer->follower);
+    }
 }
 
 void anchorer_want(struct anchorer *anchorer, uint64_t until_ms)
 {
-    anchorer->wanted_until_ms = until_ms;
+    anchorer->need.wanted_until_ms = until_ms;
 }
 
 bool anchorer_is_agreeing(const struct anchorer *anchorer)
 {
-    return anchorer->round.quorum_ms != 0;
+    return anchorer->round.progress.quorum_ms != 0;
 }
 
 void anchorer_release(struct anchorer *anchorer)
 {
-    buf_release(&anchorer->round.own.bytes);
+    anchor_copy_release(&anchorer->own);
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
-        buf_release(&anchorer->peers[i].proposal.bytes);
+        anchor_copy_release(&anchorer->proposals[i]);
 }

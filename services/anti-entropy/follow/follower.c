@@ -2,6 +2,8 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/cert/cert.h"
+#include "common/pure/governance/rules.h"
+#include "services/anti-entropy/follow/unseal.h"
 #include "services/anti-entropy/merged/base.h"
 #include "services/anti-entropy/merged/draft.h"
 
@@ -9,6 +11,8 @@
 #define QUERY_BUSY_MS 100u
 #define FRESH_MS 5000u
 #define SURVEY_MS 1000u
+#define PROBE_MS 2000u
+#define PROBE_AT_START_MS 250u
 #define ENTRIES_MS 10000u
 /* After so long, a state that no validator has counts as lost. */
 #define LOST_MS 20000u
@@ -28,25 +32,51 @@ bool follower_is_behind(const struct follower *follower)
            !hash_eq(&follower->ledger.is.manifest, &follower->state->base.id);
 }
 
-bool follower_is_current(const struct follower *follower)
+static bool is_fresh(const struct follower *follower, uint64_t heard_ms)
+{
+    return heard_ms != 0 &&
+           merged_now_ms(follower->state) <= heard_ms + FRESH_MS + follower->state->draft_ms;
+}
+
+/* True if so many validators, this one included, have long been without the ledger's state. */
+static bool is_lost_to(const struct follower *follower, uint32_t n_validators)
 {
     const struct merged_state *state = follower->state;
-    const uint64_t now_ms = merged_now_ms(state), fresh_ms = FRESH_MS + state->draft_ms;
+    uint32_t n = 0;
 
-    if (follower->heard_ms == 0 || now_ms > follower->heard_ms + fresh_ms ||
-        is_fetching(follower) || follower->is_importing)
-        return false;
-    if (!follower_is_behind(follower))
-        return true;
     for (uint32_t i = 0; i < state->config.n; i++) {
         const struct follower_peer *peer = &follower->peers[i];
-        if (i != state->config.self &&
-            (peer->offered_ms == 0 || now_ms > peer->offered_ms + fresh_ms ||
-             peer->offered_number > state->base.is.number ||
-             hash_eq(&peer->offered, &follower->ledger.is.manifest)))
-            return false;
+        n += i == state->config.self || (is_fresh(follower, peer->offered_ms) &&
+                                         peer->offered_number <= state->base.is.number &&
+                                         !hash_eq(&peer->offered, &follower->ledger.is.manifest));
     }
-    return now_ms > follower->ledger.came_ms + LOST_MS;
+    return n >= n_validators && merged_now_ms(state) > follower->ledger.came_ms + LOST_MS;
+}
+
+bool follower_is_current(const struct follower *follower)
+{
+    if (!is_fresh(follower, follower->heard_ms) || is_fetching(follower) || follower->is_importing)
+        return false;
+    return !follower_is_behind(follower) || is_lost_to(follower, follower->state->config.n);
+}
+
+bool follower_hears_all(const struct follower *follower)
+{
+    for (uint32_t i = 0; i < follower->state->config.n; i++)
+        if (i != follower->state->config.self && !is_fresh(follower, follower->peers[i].offered_ms))
+            return false;
+    return true;
+}
+
+bool follower_is_unfit_for_proofs(const struct follower *follower)
+{
+    return follower->is_pruned || (follower->ledger.is.number > 0 && !follower->ledger.is_sealed &&
+                                   follower->state->config.rules >= RULES_LAWFUL_MERGE);
+}
+
+void follower_pruned(struct follower *follower, const struct wire_anchor_pruned *pruned)
+{
+    follower->is_pruned = hash_eq(&pruned->manifest, &follower->ledger.is.manifest);
 }
 
 void follower_news(struct follower *follower, const struct wire_anchor_news *news)
@@ -57,7 +87,7 @@ void follower_news(struct follower *follower, const struct wire_anchor_news *new
     (void)anchor_copy_set(&follower->ledger, news->anchor);
     follower->ledger.came_ms = follower->heard_ms;
     follower->ledger_seq = news->seq;
-    follower->is_irreproducible = false;
+    follower->is_irreproducible = follower->is_pruned = follower->lacks_records = false;
 }
 
 /* ---- fetching: only the buckets that differ, each checked against its root ---- */
@@ -260,6 +290,21 @@ void follower_survey(struct follower *follower)
                 &(struct wire_manifest_request){state->base.is.number});
 }
 
+/* Peers offer no manifest below the number in the request. They limit their answers, so a probe
+ * gives way to surveys. */
+void follower_probe(struct follower *follower)
+{
+    const uint64_t now_ms = merged_now_ms(follower->state);
+
+    if (now_ms < follower->probe_ms || now_ms < follower->fetch.ask_ms || is_fetching(follower) ||
+        follower_is_behind(follower))
+        return;
+    follower->probe_ms =
+        now_ms + (follower->start.verdict == START_UNSURE ? PROBE_AT_START_MS : PROBE_MS);
+    merged_send(follower->state, EXCHANGE_TO_ALL, WIRE_manifest_request,
+                &(struct wire_manifest_request){UINT64_MAX});
+}
+
 /* ---- serving ---- */
 
 static void offer(struct follower *follower, uint32_t to, uint64_t their_number)
@@ -340,7 +385,8 @@ static bool reproduce(struct follower *follower)
 
     if (follower->is_irreproducible || !hash_eq(&follower->ledger.cut.base, &state->base.id))
         return false;
-    if (draft_lacks(state, &follower->ledger.cut, &may_come) != 0) {
+    follower->lacks_records = cut_lacks(state, &follower->ledger, &may_come) != 0;
+    if (follower->lacks_records) {
         const bool waits =
             may_come && merged_now_ms(state) < follower->ledger.came_ms + MERGED_LACK_MS;
         if (waits)
@@ -353,6 +399,30 @@ static bool reproduce(struct follower *follower)
     else if (author == 0)
         state->scrub_ms = 0;
     return !follower->is_irreproducible;
+}
+
+/* The ledger gets a moment to name the missing anchor, which may then be computed. */
+static void check_start(struct follower *follower)
+{
+    const struct merged_state *state = follower->state;
+    struct start_facts facts = {.now_ms = merged_now_ms(state),
+                                .n = state->config.n,
+                                .knows_ledger = follower->heard_ms != 0,
+                                .is_empty = state->n_feeds == 0 && state->base.is.number == 0};
+    const bool has_waited = facts.is_empty || facts.now_ms >= follower->start.until_ms;
+
+    for (uint32_t i = 0; i < facts.n; i++) {
+        if (follower->peers[i].offered_number > state->base.is.number)
+            facts.n_ahead++;
+        else if (follower->peers[i].offered_ms != 0)
+            facts.n_level++;
+    }
+    start_check_update(&follower->start, &facts);
+    if (follower->start.verdict == START_UNSURE || follower->start.verdict == START_ASSUMED)
+        follower_probe(follower);
+    else if (follower->start.verdict == START_BEHIND && has_waited && !is_fetching(follower) &&
+             !follower_is_behind(follower))
+        follower_survey(follower);
 }
 
 void follower_turn(struct follower *follower, bool is_anchor_near)
@@ -378,6 +448,7 @@ void follower_turn(struct follower *follower, bool is_anchor_near)
                  F_STR("meaning", "the damaged parts are fetched from a peer"));
         begin_fetch(follower, buf_span(&state->base.bytes));
     }
+    check_start(follower);
 }
 
 bool follower_is_busy(const struct follower *follower)
@@ -388,12 +459,34 @@ bool follower_is_busy(const struct follower *follower)
     return follower_is_behind(follower);
 }
 
-/* A node that is far behind could show removed values. */
+/* A node that has all records of the next anchor shows their values before it has adopted it. */
+static bool lacks_anchored_values(const struct follower *follower)
+{
+    const struct merged_state *state = follower->state;
+
+    return follower_is_behind(follower) &&
+           (follower->lacks_records || !hash_eq(&follower->ledger.cut.base, &state->base.id)) &&
+           !is_lost_to(follower, quorum_size(state->config.n));
+}
+
+/* A node that is behind would deny final values, and show removed ones. */
 const char *follower_hindrance(const struct follower *follower)
 {
+    const struct merged_state *state = follower->state;
+    const struct fetch *fetch = &follower->fetch;
+
+    if (!state->config.has_anchors)
+        return NULL;
     if (is_fetching(follower) &&
-        (follower->fetch.deadline_ms > merged_now_ms(follower->state) || follower->is_importing))
+        (fetch->target.is.number > state->base.is.number ||
+         fetch->deadline_ms > merged_now_ms(state) || follower->is_importing))
         return "this node is fetching the anchored observations";
+    if (follower->start.verdict == START_BEHIND || lacks_anchored_values(follower))
+        return "this node lacks the anchored observations: ask another node, or see apm2 sync "
+               "status";
+    if (follower->start.verdict == START_UNSURE)
+        return "this node has not heard from its peers since its start, and may lack observations: "
+               "ask another node";
     return NULL;
 }
 
@@ -405,7 +498,7 @@ void follower_reset(struct follower *follower)
 
 void follower_release(struct follower *follower)
 {
-    buf_release(&follower->ledger.bytes);
+    anchor_copy_release(&follower->ledger);
     buf_release(&follower->fetch.target.bytes);
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
         buf_release(&follower->peers[i].request);

@@ -5,6 +5,7 @@
 #ifndef APM2_ANTI_ENTROPY_FOLLOWER_H
 #define APM2_ANTI_ENTROPY_FOLLOWER_H
 
+#include "services/anti-entropy/agreement/start_check.h"
 #include "services/anti-entropy/merged/merged.h"
 
 struct follower_peer {
@@ -31,6 +32,10 @@ struct follower {
 
     struct anchor_copy ledger; /* the newest there */
     uint64_t ledger_seq, heard_ms, query_ms;
+    uint64_t probe_ms; /* the next probe is not before then */
+    struct start_check start;
+    bool is_pruned;     /* this node's ledger no longer has the record of that anchor */
+    bool lacks_records; /* of that anchor's cut */
     bool is_irreproducible, is_importing;
     struct fetch fetch;
     struct follower_peer peers[VALIDATORS_MAX];
@@ -47,7 +52,15 @@ void follower_turn(struct follower *follower, bool is_anchor_near);
 void follower_take(struct follower *follower, uint32_t peer, const struct wire_message *message,
                    struct span bytes);
 void follower_news(struct follower *follower, const struct wire_anchor_news *news);
+void follower_pruned(struct follower *follower, const struct wire_anchor_pruned *pruned);
+/* Asks the peers for their manifests, in order to fetch a later state. */
 void follower_survey(struct follower *follower);
+/* Asks the peers only for the numbers of their anchors, which shows who is there. */
+void follower_probe(struct follower *follower);
+bool follower_hears_all(const struct follower *follower);
+/* True if proofs should wait for another anchor: the newest one is pruned here, or its cut names
+ * namespaces although the rules seal them. */
+bool follower_is_unfit_for_proofs(const struct follower *follower);
 bool follower_is_behind(const struct follower *follower);
 /* True if the next anchor may build on this node's anchored state. */
 bool follower_is_current(const struct follower *follower);

@@ -20,17 +20,37 @@ bool manifest_set(struct manifest *manifest, struct span bytes)
     return false;
 }
 
+void anchor_copy_release(struct anchor_copy *copy)
+{
+    buf_release(&copy->bytes);
+    buf_release(&copy->restored);
+    *copy = (struct anchor_copy){.came_ms = 0};
+}
+
+static bool take_cut(struct anchor_copy *copy, struct span bytes)
+{
+    struct wire_sealed_cut sealed;
+
+    copy->is_sealed = sealed_cut_decode(bytes, &sealed);
+    if (!copy->is_sealed)
+        return cut_decode(bytes, &copy->cut);
+    copy->cut = (struct wire_feed_cut){
+        .base = sealed.base, .horizon_ms = sealed.horizon_ms, .validators = sealed.validators};
+    copy->sealed_feeds = sealed.feeds;
+    return true;
+}
+
 bool anchor_copy_set(struct anchor_copy *copy, struct span bytes)
 {
     union event_payload payload;
 
+    anchor_copy_release(copy);
     copy_bytes(&copy->bytes, bytes);
     if (bytes.size == 0 ||
         event_payload_decode(EVENT_ObservationsAnchored, buf_span(&copy->bytes), &payload)
                 .verdict != PAYLOAD_OK ||
-        !cut_decode(payload.ObservationsAnchored.cut, &copy->cut)) {
-        buf_release(&copy->bytes);
-        *copy = (struct anchor_copy){.came_ms = 0};
+        !take_cut(copy, payload.ObservationsAnchored.cut)) {
+        anchor_copy_release(copy);
         return false;
     }
     copy->is = payload.ObservationsAnchored;

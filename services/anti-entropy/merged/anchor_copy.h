@@ -18,7 +18,9 @@ struct manifest {
 struct anchor_copy {
     struct buf bytes; /* empty: none */
     struct payload_ObservationsAnchored is;
-    struct wire_feed_cut cut;
+    struct wire_feed_cut cut; /* a sealed one has no feeds until cut_lacks() has restored them */
+    struct blobs sealed_feeds;
+    struct buf restored;
     bool is_sealed; /* the cut in the payload names no namespaces, so rules 5 apply */
     struct hash content;
     uint64_t came_ms;
@@ -27,6 +29,7 @@ struct anchor_copy {
 /* These copy the bytes. False: they are malformed, and the copy is empty. */
 bool manifest_set(struct manifest *manifest, struct span bytes);
 bool anchor_copy_set(struct anchor_copy *copy, struct span bytes);
+void anchor_copy_release(struct anchor_copy *copy);
 void anchor_payload(const struct payload_ObservationsAnchored *anchor, struct buf *ret_bytes);
 
 #endif

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
 
 /* Records that wait so long share their writes. A read does not wait. */
 #define MERGE_DELAY_MS 500u
@@ -92,6 +93,7 @@ struct merged_feed *merged_feed(struct merged_state *state, const struct wire_fe
                                  .space = mark_of(name.space),
                                  .incarnation = name.incarnation,
                                  .is_telemetry = feed_share_of(name.space) == SHARE_TELEMETRY};
+    MUST(span_to_text(name.space, feed->space_name, sizeof(feed->space_name)));
     for (uint32_t i = state->n_feeds++; i > at; i--)
         state->feeds[i] = state->feeds[i - 1];
     state->feeds[at] = feed;

@@ -9,13 +9,13 @@
 #ifndef APM2_ANTI_ENTROPY_MERGED_H
 #define APM2_ANTI_ENTROPY_MERGED_H
 
+#include "services/anti-entropy/agreement/view.h"
 #include "services/anti-entropy/channel/message.h"
 #include "services/anti-entropy/merged/anchor_copy.h"
 #include "services/anti-entropy/merged/cache.h"
 
 #define MERGED_RECENT 4096u
-/* How long a node waits for records that an anchor or a proposal names. */
-#define MERGED_LACK_MS 5000u
+#define MERGED_LACK_MS RECORDS_WAIT_MS
 
 struct merged_host {
     void *context;
@@ -32,6 +32,7 @@ struct merged_host {
 struct merged_feed {
     struct hash id;
     uint64_t author, space; /* marks */
+    char space_name[ID_BYTES_MAX + 1];
     uint64_t incarnation;
     bool is_telemetry;
     /* As the exchange has it. */

@@ -120,6 +120,7 @@ enum apm_err lookup_proof(struct reading *reading)
     if (reading->request->seen == 0)
         reading_scan(reading, &state->live, note_unanchored);
     if ((reading->waits || reading->request->seen != 0 ||
+         follower_is_unfit_for_proofs(reading->follower) ||
          (!is_in_ledger && state->base.is.number > 0)) &&
         awaits_anchor(reading, PROOF_WAIT_MS, PROOF_GAP_MS))
         return APM_OK;

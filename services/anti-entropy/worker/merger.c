@@ -60,6 +60,8 @@ static void take_from_consensus(struct merger *merger, struct span frame)
         return;
     if (message.id == WIRE_anchor_news)
         follower_news(&merger->follower, &message.anchor_news);
+    else if (message.id == WIRE_anchor_pruned)
+        follower_pruned(&merger->follower, &message.anchor_pruned);
     else if (message.id == WIRE_anchor_vote)
         anchorer_signed(&merger->anchorer, &message.anchor_vote);
 }

@@ -39,6 +39,9 @@ static void tell_newest(struct relay *relay, const struct client_ref *client,
         span_of(newest->payload, hash_eq(known, &newest->manifest) ? 0 : newest->size)};
 
     reply(relay, client, WIRE_anchor_news, &news);
+    if (newest->number > 0 && newest->seq < anchor_first_seq(store_floor(relay->reads->store),
+                                                             log_text(NAMESPACE_KERNEL)))
+        reply(relay, client, WIRE_anchor_pruned, &(struct wire_anchor_pruned){newest->manifest});
 }
 
 static void on_anchor_signed(void *context, uint64_t ticket, const struct sig *signature)
@@ -48,7 +51,7 @@ static void on_anchor_signed(void *context, uint64_t ticket, const struct sig *s
     const struct wire_anchor_vote vote = {relay->signing[ticket],
                                           span_of(&approval, sizeof(approval)), 0};
 
-    reply(relay, &relay->keeper, WIRE_anchor_vote, &vote);
+    reply(relay, &relay->anchorer, WIRE_anchor_vote, &vote);
 }
 
 static void sign(struct relay *relay, const struct client_ref *client, struct span anchor)
@@ -65,7 +68,7 @@ static void sign(struct relay *relay, const struct client_ref *client, struct sp
     approval_statement(&relay->reads->roster->genesis->chain, &content, statement.bytes);
     if (!statements_ask(relay->reads->statements, &statement))
         return;
-    relay->keeper = *client;
+    relay->anchorer = *client;
     relay->signing[relay->n_signed++ % STATEMENTS_MAX] = content;
 }
 

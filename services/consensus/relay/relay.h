@@ -16,7 +16,7 @@ struct relay {
     struct reads *reads;
 
     struct sibling_client *anti_entropy;
-    struct client_ref keeper;            /* that last asked for a signature */
+    struct client_ref anchorer;          /* that last asked for a signature */
     struct hash signing[STATEMENTS_MAX]; /* contents of anchors, by ticket */
     uint64_t n_signed;
     struct anchor_bundle *submitted; /* waits for the signer; NULL: none does */

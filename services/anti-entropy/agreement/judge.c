@@ -1,0 +1,114 @@
+#include "services/anti-entropy/agreement/judge.h"
+
+#define AHEAD_MAX_MS 60000u
+/* Proofs show an anchor's time, so it may be older only by what its records take to merge. */
+#define MERGED_BYTES_PER_MS 1000u
+#define AGE_MAX_MS 60000u
+
+static const struct feed_view *find_feed(const struct anchor_view *view, const struct hash *id)
+{
+    for (uint32_t i = 0; i < view->n_feeds; i++)
+        if (hash_eq(&view->feeds[i].id, id))
+            return &view->feeds[i];
+    return NULL;
+}
+
+static bool is_signed(const struct anchor_view *view, const struct anchored *listed)
+{
+    for (uint32_t i = view->feed_keys->n; i-- > 0;) {
+        const struct feed_key *known = &view->feed_keys->list[i];
+        if (span_eq(span_of(known->author, strlen(known->author)), listed->head.author) &&
+            feed_head_verify(&view->chain, &known->key, listed->head_bytes) == FEED_OK)
+            return true;
+    }
+    return false;
+}
+
+/* Closing loses records, so every validator has had its turn to propose a whole branch before. */
+static bool may_list(const struct anchor_view *view, uint32_t proposer,
+                     const struct anchored *listed)
+{
+    const struct feed_view *feed = find_feed(view, &listed->id);
+
+    if (feed == NULL || feed->is_retired)
+        return false;
+    if ((listed->flags & ANCHORED_CLOSED) != 0 &&
+        (feed->fork_at == 0 ||
+         view->now_ms < feed->forked_ms + (uint64_t)view->n * PROPOSER_TURN_MS))
+        return false;
+    if ((listed->flags & ANCHORED_OLDEST) != 0 &&
+        (feed->author != mark_at(view->validators, proposer) || !feed->is_telemetry))
+        return false;
+    if ((listed->flags & ANCHORED_UNMOVED) == 0 &&
+        (feed->is_closed || listed->head.size <= feed->anchored_size))
+        return false;
+    return span_eq(listed->head_bytes, feed->head) || is_signed(view, listed);
+}
+
+static uint64_t size_after(const struct wire_feed_cut *cut, const struct feed_view *feed)
+{
+    struct anchored listed;
+
+    for (size_t cursor = 0; anchored_next(&cut->feeds, &cursor, &listed);)
+        if (hash_eq(&listed.id, &feed->id) && (listed.flags & ANCHORED_UNMOVED) == 0)
+            return listed.head.size;
+    return feed->anchored_size;
+}
+
+uint64_t judge_first_left_out(const struct anchor_view *view, const struct wire_feed_cut *cut,
+                              const struct feed_view *feed)
+{
+    if (feed->author != view_own_mark(view) || !feed->has_news)
+        return 0;
+    const uint64_t size = size_after(cut, feed);
+    return size < feed->size ? size + 1 : 0;
+}
+
+static bool is_timely(const struct anchor_view *view, uint64_t time_ms)
+{
+    uint64_t age_max_ms = AGE_MAX_MS + 8 * view->draft_ms;
+
+    for (uint32_t i = 0; i < view->n_feeds; i++)
+        age_max_ms += view->feeds[i].unanchored_bytes / MERGED_BYTES_PER_MS;
+    return time_ms <= view->wall_ms + AHEAD_MAX_MS && time_ms + age_max_ms >= view->wall_ms;
+}
+
+static const char *find_flaw(const struct anchor_view *view, const struct anchor_proposal *proposal)
+{
+    const struct horizon_facts facts = view_horizon_facts(view, proposal->own_left_ms);
+    const struct wire_feed_cut *cut = proposal->cut;
+
+    if (proposal->lacking != 0)
+        return "some of its records are not here";
+    if (!hash_eq(&proposal->anchor->follows, &view->ledger_manifest) ||
+        !hash_eq(&cut->base, &view->base_id))
+        return "it follows another anchor";
+    if (proposal->is_sealed != view->seals)
+        return "it is for another version of the rules";
+    if (!span_eq(cut->validators, view->validators))
+        return "it names other validators";
+    if (!is_timely(view, proposal->anchor->time_ms))
+        return "its time is far from this node's clock";
+    if (cut->horizon_ms < horizon_lowest_ms(&facts) ||
+        cut->horizon_ms > horizon_highest_ms(&facts, proposal->anchor->unanimous != 0))
+        return "its horizon does not fit observation_horizon, or records that are left out";
+    return NULL;
+}
+
+struct anchor_judgement judge_anchor(const struct anchor_view *view,
+                                     const struct anchor_proposal *proposal)
+{
+    struct anchored listed;
+
+    if (proposal->may_come && view->now_ms < proposal->came_ms + RECORDS_WAIT_MS)
+        return (struct anchor_judgement){.verdict = ANCHOR_EARLY};
+    const char *flaw = find_flaw(view, proposal);
+    if (flaw != NULL)
+        return (struct anchor_judgement){ANCHOR_BAD, flaw, proposal->lacking};
+    for (size_t cursor = 0; anchored_next(&proposal->cut->feeds, &cursor, &listed);)
+        if (!may_list(view, proposal->proposer, &listed))
+            return (struct anchor_judgement){ANCHOR_BAD,
+                                             "it closes, retires or extends a feed without cause",
+                                             mark_of(listed.head.author)};
+    return (struct anchor_judgement){.verdict = ANCHOR_GOOD};
+}

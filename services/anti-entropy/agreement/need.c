@@ -1,0 +1,111 @@
+#include "services/anti-entropy/agreement/need.h"
+
+#include "services/anti-entropy/agreement/choice.h"
+
+/* A tiny retention does not cause an anchor for every report. */
+#define FILLING_BYTES_MIN (256u * KIB)
+/* Refused writes cause anchors at most this often, and for this part of the worker's time. */
+#define SHORT_GAP_MS 5000u
+#define SHORT_DUTY 8u
+/* A request for a proof does not wait for this. */
+#define PRUNED_GAP_MS 30000u
+#define DOUBLINGS_MAX 16u
+
+static bool has_rested(const struct anchor_view *view, uint64_t gap_ms)
+{
+    return view->now_ms >= view->adopted_ms + gap_ms;
+}
+
+static uint64_t short_gap_ms(const struct anchor_view *view)
+{
+    return SHORT_GAP_MS + SHORT_DUTY * view->draft_ms;
+}
+
+/* Only anchored history can be dropped, and horizons count from the first anchor. */
+static bool needs_room(const struct anchor_view *view)
+{
+    uint64_t own_bytes = 0;
+
+    for (uint32_t i = 0; i < view->n_feeds; i++)
+        if (view->feeds[i].author == view_own_mark(view) && view->feeds[i].is_telemetry)
+            own_bytes += view->feeds[i].unanchored_bytes;
+    if (own_bytes > view->history_bytes_max / 2 && own_bytes > FILLING_BYTES_MIN)
+        return true;
+    if (!view->is_short_of_room || !has_rested(view, short_gap_ms(view)))
+        return false;
+    return view->base->number == 0 ||
+           (view->drops_history && own_bytes > view->history_bytes_max / 8);
+}
+
+static bool needs_proofs(const struct anchor_view *view)
+{
+    if (view->seals && view->ledger_number > 0 && !view->is_ledger_sealed)
+        return true;
+    return view->is_ledger_pruned &&
+           (has_rested(view, PRUNED_GAP_MS) || has_rested(view, view->interval_ms));
+}
+
+static bool reaches_expiry(const struct anchor_view *view, enum horizon_aim aim)
+{
+    const uint64_t horizon_ms = choice_of_horizon(view_horizon_facts(view, UINT64_MAX), aim).ms;
+
+    return horizon_ms > view->base->horizon_ms && horizon_ms >= view->expiry_ms;
+}
+
+static bool may_try_expiry(const struct anchor_view *view, uint32_t n_attempts)
+{
+    if (!view->is_short_of_room)
+        return has_rested(view, view->interval_ms << n_attempts);
+    return has_rested(view, short_gap_ms(view) << n_attempts) ||
+           has_rested(view, view->interval_ms);
+}
+
+static enum anchor_reason need_of_expiry(struct anchor_need *need, const struct anchor_view *view)
+{
+    const uint32_t n_attempts = view->expiry_ms == need->sought_ms ? need->n_attempts : 0;
+
+    if (!may_try_expiry(view, n_attempts) || !reaches_expiry(view, HORIZON_BY_ALL))
+        return ANCHOR_NOT_NEEDED;
+    if (!view->do_all_answer && !reaches_expiry(view, HORIZON_BY_QUORUM))
+        return ANCHOR_IF_ALL_ANSWER;
+    need->sought_ms = view->expiry_ms;
+    need->n_attempts = n_attempts;
+    need->is_seeking = true;
+    return ANCHOR_FOR_EXPIRY;
+}
+
+enum anchor_reason need_of_anchor(struct anchor_need *need, const struct anchor_view *view)
+{
+    bool has_news = false, has_fork = false;
+
+    for (uint32_t i = 0; i < view->n_feeds; i++) {
+        const struct feed_view *feed = &view->feeds[i];
+        has_news |= feed->has_news;
+        has_fork |= feed->has_news && feed->fork_at > feed->anchored_size;
+    }
+    if (!has_news)
+        need->news_ms = 0;
+    else if (need->news_ms == 0)
+        need->news_ms = view->now_ms;
+    if (view->now_ms < need->wanted_until_ms)
+        return ANCHOR_FOR_REQUEST;
+    if (has_fork)
+        return ANCHOR_FOR_FORK;
+    if (needs_room(view))
+        return ANCHOR_FOR_ROOM;
+    if (choice_may_retire(view))
+        return ANCHOR_FOR_RETIREMENT;
+    if (needs_proofs(view))
+        return ANCHOR_FOR_PROOFS;
+    if (has_news && view->now_ms >= need->news_ms + view->interval_ms)
+        return ANCHOR_FOR_NEWS;
+    return need_of_expiry(need, view);
+}
+
+void need_renew(struct anchor_need *need)
+{
+    if (need->is_seeking && need->n_attempts < DOUBLINGS_MAX)
+        need->n_attempts++;
+    need->is_seeking = false;
+    need->news_ms = need->wanted_until_ms = 0;
+}

@@ -1,0 +1,217 @@
+#include "services/anti-entropy/agreement/round.h"
+
+#include "common/pure/base/must.h"
+#include "common/pure/cert/cert.h"
+
+#define CALL_MS 1000u
+#define PRESENT_MS 4000u
+/* For the calls of the others, and after a quorum's votes for the last ones. */
+#define GATHER_MS 300u
+#define UNANIMITY_MS 1500u
+#define VOTES_MS 10000u
+#define SUBMIT_MS 5000u
+#define ORDERING_MS 30000u
+#define GAP_MIN_MS 1000u
+#define JUDGE_AGAIN_MS 20u
+/* Computing anchors takes at most about one part in so many of the worker's time. */
+#define DUTY 4u
+
+static bool is_present(const struct anchor_round *round, const struct anchor_view *view, uint32_t i)
+{
+    const struct round_peer *peer = &round->peers[i];
+
+    return i == view->self || (peer->called_number == round->number &&
+                               view->now_ms < peer->heard_ms + PRESENT_MS + 2 * view->draft_ms);
+}
+
+static uint32_t count_present(const struct anchor_round *round, const struct anchor_view *view)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < view->n; i++)
+        n += is_present(round, view, i);
+    return n;
+}
+
+/* The validators take turns at going first, so that none can leave records out for long. */
+static uint64_t turn_ms(const struct anchor_round *round, const struct anchor_view *view,
+                        uint32_t validator)
+{
+    uint64_t at_ms = round->progress.quorum_ms;
+
+    MUST(validator < view->n);
+    for (uint64_t i = round->number; i % view->n != validator; i++)
+        if (is_present(round, view, (uint32_t)(i % view->n)))
+            at_ms += PROPOSER_TURN_MS + 2 * view->draft_ms;
+    return at_ms;
+}
+
+/* The first call may just be faster than this node's ledger. */
+bool round_take_call(struct anchor_round *round, const struct anchor_view *view, uint32_t peer,
+                     uint64_t number)
+{
+    const bool is_repeated = number == round->peers[peer].called_number;
+
+    round->peers[peer].called_number = number;
+    round->peers[peer].heard_ms = view->now_ms;
+    return is_repeated && number > round->number;
+}
+
+/* ---- as a signer ---- */
+
+void round_take_proposal(struct anchor_round *round, const struct anchor_view *view, uint32_t peer,
+                         uint64_t number)
+{
+    round->peers[peer].proposed_number = number;
+    round->peers[peer].heard_ms = view->now_ms;
+}
+
+static bool is_to_judge(const struct anchor_round *round, const struct anchor_view *view,
+                        uint32_t peer)
+{
+    return round->peers[peer].proposed_number == round->number &&
+           view->now_ms >= round->peers[peer].judge_ms &&
+           view->now_ms >= turn_ms(round, view, peer);
+}
+
+/* A signed proposal gets time to reach the ledger, but each peer can delay this node only once. */
+void round_judged(struct anchor_round *round, const struct anchor_view *view, uint32_t peer,
+                  enum anchor_verdict verdict, uint64_t took_ms)
+{
+    const uint64_t bit = UINT64_C(1) << peer;
+
+    round->peers[peer].judge_ms = view->now_ms + JUDGE_AGAIN_MS + DUTY * took_ms;
+    if (verdict != ANCHOR_EARLY)
+        round->peers[peer].proposed_number = 0;
+    if (verdict != ANCHOR_GOOD || (round->progress.served & bit) != 0)
+        return;
+    round->progress.served |= bit;
+    round->progress.propose_ms = view->now_ms + 2 * (PROPOSER_TURN_MS + view->draft_ms);
+}
+
+/* ---- as the proposer ---- */
+
+static uint32_t n_needed(const struct round_attempt *attempt, const struct anchor_view *view)
+{
+    return attempt->proposal.is_unanimous ? view->n : quorum_size(view->n);
+}
+
+static bool is_signed(const struct round_attempt *attempt, const struct anchor_view *view)
+{
+    return attempt->signatures.n >= n_needed(attempt, view);
+}
+
+void round_take_vote(struct anchor_round *round, const struct anchor_view *view, uint32_t from,
+                     const struct wire_anchor_vote *vote)
+{
+    struct round_attempt *attempt = &round->attempt;
+    const struct approval *approval = (const void *)vote->signature.data;
+    const uint64_t bit = UINT64_C(1) << from;
+
+    if (!attempt->proposal.is_made || !hash_eq(&vote->content, &attempt->proposal.content) ||
+        (attempt->voted & bit) != 0 || is_signed(attempt, view))
+        return;
+    attempt->voted |= bit;
+    if (vote->signature.size == sizeof(*approval) && key_eq(&approval->key, &view->signers[from]) &&
+        approval_verify(approval, &view->chain, &vote->content))
+        (void)approvals_add(&attempt->signatures, approval);
+    else
+        attempt->blamed[attempt->n_refusals++] = vote->author;
+    if (is_signed(attempt, view))
+        attempt->end_ms = view->now_ms + ORDERING_MS;
+    else if (attempt->n_refusals > view->n - n_needed(attempt, view))
+        attempt->end_ms = view->now_ms;
+    else if (attempt->signatures.n + attempt->n_refusals == quorum_size(view->n))
+        attempt->end_ms = view->now_ms + UNANIMITY_MS + view->draft_ms +
+                          (attempt->n_refusals > 0 ? RECORDS_WAIT_MS : 0);
+}
+
+/* A proposal that needed all validators is followed at once by one for a quorum. A liar may blame
+ * anybody, so any other failure follows only one refusal, and the refusals take turns. */
+static void give_up(struct anchor_round *round, const struct anchor_view *view)
+{
+    struct round_attempt *attempt = &round->attempt;
+    const uint64_t turn = round->number + round->progress.n_failures++;
+
+    attempt->proposal.is_made = false;
+    if (attempt->proposal.is_unanimous)
+        return;
+    if (attempt->n_refusals > 0)
+        setbacks_add(&round->setbacks, attempt->blamed[turn % attempt->n_refusals]);
+    round->progress.propose_ms = view->now_ms + PROPOSER_TURN_MS + DUTY * view->draft_ms;
+}
+
+void round_proposed(struct anchor_round *round, const struct anchor_view *view,
+                    const struct own_proposal *proposal)
+{
+    round->attempt = (struct round_attempt){
+        .proposal = *proposal, .end_ms = view->now_ms + VOTES_MS + DUTY * view->draft_ms};
+    if (proposal->is_made)
+        return;
+    setbacks_add(&round->setbacks, proposal->author);
+    give_up(round, view);
+}
+
+/* The second attempt asks for a quorum only, and later ones leave the horizon alone. */
+static enum horizon_aim aim_of(const struct anchor_round *round, const struct anchor_view *view)
+{
+    if (round->progress.n_failures == 0 && count_present(round, view) == view->n)
+        return HORIZON_BY_ALL;
+    return round->progress.n_failures > 1 ? HORIZON_STAYS : HORIZON_BY_QUORUM;
+}
+
+static struct round_action lead(struct anchor_round *round, const struct anchor_view *view,
+                                bool has_quorum)
+{
+    struct round_attempt *attempt = &round->attempt;
+
+    if (!attempt->proposal.is_made) {
+        if (has_quorum && view->now_ms >= round->progress.propose_ms &&
+            view->now_ms >= turn_ms(round, view, view->self) + GATHER_MS)
+            return (struct round_action){.kind = ROUND_PROPOSE, .aim = aim_of(round, view)};
+    } else if (view->now_ms >= attempt->end_ms || attempt->proposal.is_sealed != view->seals) {
+        give_up(round, view);
+    } else if (is_signed(attempt, view) && view->now_ms >= attempt->submit_ms) {
+        attempt->submit_ms = view->now_ms + SUBMIT_MS;
+        return (struct round_action){.kind = ROUND_SUBMIT};
+    }
+    return (struct round_action){.kind = ROUND_WAIT};
+}
+
+/* ---- the next action ---- */
+
+static void begin_number(struct anchor_round *round, const struct anchor_view *view)
+{
+    round->number = view_next_number(view);
+    round->progress = (struct round_progress){.has_begun = false};
+    round->attempt.proposal.is_made = false;
+    setbacks_renew(&round->setbacks, view);
+}
+
+struct round_action round_next(struct anchor_round *round, const struct anchor_view *view,
+                               bool is_needed)
+{
+    struct round_progress *progress = &round->progress;
+
+    if (round->number != view_next_number(view))
+        begin_number(round, view);
+    const uint32_t n_present = count_present(round, view);
+    const bool is_called = progress->has_begun || is_needed || n_present > 1;
+    if (!is_called || !view->is_current ||
+        view->now_ms < view->adopted_ms + GAP_MIN_MS + 2 * view->draft_ms)
+        return (struct round_action){.kind = ROUND_WAIT};
+    progress->has_begun = true;
+    if (view->now_ms >= progress->call_ms) {
+        progress->call_ms = view->now_ms + CALL_MS;
+        return (struct round_action){.kind = ROUND_CALL};
+    }
+    const bool has_quorum = n_present >= quorum_size(view->n);
+    if (progress->quorum_ms == 0 && has_quorum)
+        progress->quorum_ms = view->now_ms;
+    for (uint32_t i = 0; progress->quorum_ms != 0 && i < view->n; i++) {
+        const uint32_t peer = (uint32_t)((round->number + i) % view->n);
+        if (is_to_judge(round, view, peer))
+            return (struct round_action){.kind = ROUND_JUDGE, .peer = peer};
+    }
+    return lead(round, view, has_quorum);
+}
