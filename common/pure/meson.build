@@ -16,7 +16,7 @@ pure_sources = files(
   'proof/claim.c', 'proof/inclusion.c', 'proof/proof_verdict.c',
   'evidence/evidence.c', 'evidence/signed_message.c',
   'feed/feed.c', 'feed/feed_share.c', 'feed/want.c', 'fold/fold.c',
-  'observe/cut.c', 'observe/entry.c', 'observe/merge.c', 'observe/report.c',
+  'observe/claim.c', 'observe/cut.c', 'observe/entry.c', 'observe/merge.c', 'observe/report.c',
   'governance/electorate.c', 'governance/headcount.c', 'governance/limit.c', 'governance/parameter.c', 'governance/rules.c',
   'fetch/history.c', 'fetch/planner.c', 'fetch/sources.c', 'fetch/state_fetch.c', 'fetch/state_survey.c', 'fetch/strikes.c',
   'ledger/anchor.c', 'ledger/backup_fate.c', 'ledger/prune_goal.c',

@@ -115,3 +115,134 @@ struct report_permit observations_permit(const struct authority *authority,
     }
     return (struct report_permit){.is_allowed = true, .quota = quota == UINT64_MAX ? 0 : quota};
 }
+
+/* ---- who pays ---- */
+
+/* The oldest capability that covers the need, among those with a higher number than `after`. */
+static uint32_t find_oldest(const struct authority *authority, const struct capability_need *need,
+                            uint64_t after)
+{
+    const struct capability *all = authority->capabilities;
+    uint32_t best = SLOT_NONE;
+
+    for (uint32_t slot = actor_first(authority, need->actor, need->space); slot != SLOT_NONE;
+         slot = all[slot].next_of_subject)
+        if (all[slot].number > after &&
+            (best == SLOT_NONE || all[slot].number < all[best].number) &&
+            capability_covers(authority, slot, need))
+            best = slot;
+    return best;
+}
+
+static bool add_accounts(const struct capability *all, uint32_t slot, struct report_payer *payer)
+{
+    const uint32_t branch = all[slot].branch;
+
+    for (; slot != SLOT_NONE; slot = all[slot].parent) {
+        uint32_t at = 0;
+        while (at < payer->n && all[payer->slots[at]].number < all[slot].number)
+            at++;
+        if ((slot != branch && all[slot].leases_max == 0) ||
+            (at < payer->n && payer->slots[at] == slot))
+            continue;
+        if (payer->n == CLAIM_ACCOUNTS_MAX)
+            return false;
+        memmove(&payer->slots[at + 1], &payer->slots[at], (payer->n++ - at) * sizeof(slot));
+        payer->slots[at] = slot;
+    }
+    return true;
+}
+
+/* Prefers capabilities that are newer than `after`. Returns the lowest number among those that it
+ * has used, or 0 if there is none, or if the accounts are too many. */
+static uint64_t choose_payer(const struct authority *authority,
+                             const struct wire_signed_report *report, struct capability_need need,
+                             uint64_t after, struct report_payer *ret_payer)
+{
+    const struct capability *all = authority->capabilities;
+    uint32_t slot = SLOT_NONE;
+    struct wire_reported item;
+    uint64_t lowest = 0;
+
+    *ret_payer = (struct report_payer){.origin = *actor_origin(authority, need.actor)};
+    for (size_t cursor = 0; report_next(report, &cursor, &item);) {
+        need.right = span_of(report_right(item.op), strlen(report_right(item.op)));
+        need.resource = item.id;
+        if (slot != SLOT_NONE && capability_covers(authority, slot, &need))
+            continue;
+        slot = find_oldest(authority, &need, after);
+        if (slot == SLOT_NONE)
+            slot = find_oldest(authority, &need, 0);
+        else if (lowest == 0 || all[slot].number < lowest)
+            lowest = all[slot].number;
+        if (!add_accounts(all, slot, ret_payer))
+            return 0;
+    }
+    return lowest;
+}
+
+uint32_t observations_payers(const struct authority *authority,
+                             const struct wire_signed_report *report, uint64_t time_ms,
+                             struct report_payer ret_payers[REPORT_PAYERS_MAX])
+{
+    const struct capability_need need = {.actor = actor_find(authority, &report->actor),
+                                         .space = authority_space(authority, report->space),
+                                         .time_ms = time_ms};
+    uint64_t after = 0;
+    uint32_t n = 0;
+
+    while (n < REPORT_PAYERS_MAX && n < authority->actors[need.actor].n_capabilities &&
+           (after = choose_payer(authority, report, need, after, &ret_payers[n])) != 0)
+        n++;
+    return n;
+}
+
+struct span observations_payer_encode(const struct authority *authority, const struct key *key,
+                                      const struct report_payer *payer,
+                                      uint8_t out[REPORT_PAYER_BYTES_MAX])
+{
+    uint8_t accounts[CLAIM_ACCOUNTS_MAX * sizeof(uint64_t)], quotas[sizeof(accounts)];
+    uint8_t claim[CLAIM_BYTES_MAX];
+    struct key owners[CLAIM_ACCOUNTS_MAX];
+    const size_t size = payer->n * sizeof(uint64_t);
+
+    for (uint32_t i = 0; i < payer->n; i++) {
+        const struct capability *capability = &authority->capabilities[payer->slots[i]];
+        mark_put(accounts, i, capability->number);
+        mark_put(quotas, i, (uint64_t)capability->leases_max * OBSERVATION_BYTES_PER_LEASE);
+        owners[i] = *actor_origin(authority, capability->subject);
+    }
+    const struct wire_report_payer record = {
+        claim_encode(&(struct wire_author_claim){*key, payer->origin, span_of(accounts, size)},
+                     claim),
+        span_of(quotas, size), span_of(owners, payer->n * sizeof(*owners))};
+    return span_of(out, wire_encode(WIRE_report_payer, &record, out, REPORT_PAYER_BYTES_MAX));
+}
+
+static bool stands_above(const struct capability *all, uint64_t account, uint32_t first)
+{
+    for (uint32_t own = first; own != SLOT_NONE; own = all[own].next_of_subject)
+        for (uint32_t slot = own; slot != SLOT_NONE; slot = all[slot].parent)
+            if (all[slot].number == account &&
+                (slot == all[own].branch || all[slot].leases_max != 0))
+                return true;
+    return false;
+}
+
+bool observations_correct_claim(const struct authority *authority, struct span space,
+                                struct wire_author_claim *claim)
+{
+    const uint32_t signer = actor_find(authority, &claim->key);
+
+    if (signer == SLOT_NONE) {
+        *claim = (struct wire_author_claim){.key = claim->key, .origin = claim->key};
+        return false;
+    }
+    const uint32_t first = actor_first(authority, actor_find_newest(authority, &claim->key),
+                                       authority_space(authority, space));
+    claim->origin = *actor_origin(authority, signer);
+    for (size_t i = 0; i < claim_n_accounts(claim); i++)
+        if (!stands_above(authority->capabilities, mark_at(claim->accounts, i), first))
+            claim->accounts.size = 0;
+    return true;
+}
