@@ -62,7 +62,6 @@ static void wire_clients(struct anti_entropy *entropy)
     entropy->relayed.peers = &entropy->peers;
     entropy->relayed.channel = entropy->channel;
     entropy->relayed.feeds = &entropy->replicator.exchange.feeds;
-    entropy->relayed.shares = &entropy->shares;
     entropy->relayed.writer = &entropy->writer;
 
     entropy->api.env = entropy->env;

@@ -120,7 +120,7 @@ void mergers_turn(struct node *node)
     follow_rules(node);
     if (now_ms(hosting) < hosting->due_ms)
         return;
-    (void)live_merge(&hosting->merger->state, 100);
+    (void)live_step(&hosting->merger->state);
     hosting->due_ms = now_ms(hosting) + merger_turn(hosting->merger);
 }
 

@@ -85,8 +85,12 @@ static bool read_row(const struct stored_entry *entry, enum layer layer, struct 
     if (!entry->layers[layer].is_there)
         layer = LAYER_BASE;
     const struct version *version = &entry->layers[layer];
-    *ret_row = (struct table_row){entry_key_span(&entry->key), buf_span(&version->bytes),
-                                  version->leaf, layer, entry->bucket};
+    *ret_row = (struct table_row){entry_key_span(&entry->key),
+                                  buf_span(&version->bytes),
+                                  version->leaf,
+                                  layer,
+                                  entry->bucket,
+                                  0};
     return version->is_there;
 }
 
@@ -122,6 +126,28 @@ struct table_rows tables_scan(struct tables *tables, enum layer layer, struct sp
     for (uint32_t i = place_of(tables, from); i < end && rows.n < PAGE_ROWS; i++)
         if (read_row(tables->entries[i], layer, &row))
             add(&rows, row);
+    rows.has_more = rows.n == PAGE_ROWS;
+    return rows;
+}
+
+struct table_rows tables_scan_prefixes(struct tables *tables, enum layer layer,
+                                       const struct table_prefix *prefixes, uint32_t n)
+{
+    struct table_rows rows = {.n = 0};
+    struct table_row row;
+
+    for (uint32_t k = 0; k < n; k++) {
+        for (uint32_t i = place_of(tables, prefixes[k].from);
+             i < tables->n && rows.n < PAGE_ROWS &&
+             entry_key_begins(entry_key_span(&tables->entries[i]->key), prefixes[k].prefix);
+             i++) {
+            if (!read_row(tables->entries[i], layer, &row))
+                continue;
+            row.prefix = k;
+            add(&rows, row);
+        }
+    }
+    rows.has_more = rows.n == PAGE_ROWS;
     return rows;
 }
 
@@ -198,6 +224,12 @@ void tables_adopt(struct tables *tables, uint64_t number, struct span manifest)
             write_row(tables->entries[i], LAYER_BASE, &row);
     tables_clear(tables, LAYER_DRAFT);
     tables_clear(tables, LAYER_LIVE);
+}
+
+/* tables_adopt has moved them all. */
+void tables_adopt_buckets(struct tables *tables, uint32_t from, uint32_t below)
+{
+    (void)tables, (void)from, (void)below;
 }
 
 struct table_rows tables_manifest(struct tables *tables)

@@ -22,4 +22,15 @@ enum feed_share feed_share_of(struct span space);
 const char *feed_share_name(enum feed_share share);
 uint64_t feed_share_bytes(enum feed_share share, uint64_t author_share);
 
+/* The last quarter of a share is for tenants that have taken less than is left. `used` includes the
+ * new report, and `taken` is what its tenant had before. */
+static inline bool feed_share_admits(uint64_t share, uint64_t used, uint64_t taken)
+{
+    return used <= share - share / 4 || used + taken <= share;
+}
+
+#define FEED_SHARE_TAKEN_TEXT                                                                      \
+    "this tenant has filled most of the node's share for observations: wait for an anchor, "       \
+    "remove values, or raise author_share"
+
 #endif

@@ -40,6 +40,14 @@ void entry_key_start(struct entry_key *key, enum entry_range range)
     entry_key_byte(key, (uint8_t)range);
 }
 
+void entry_key_number(struct entry_key *key, uint64_t number)
+{
+    uint8_t bytes[sizeof(number)];
+
+    mark_put(bytes, 0, number);
+    entry_key_add(key, span_of(bytes, sizeof(bytes)));
+}
+
 void entry_key_name(struct entry_key *key, struct span name)
 {
     entry_key_add(key, name);
@@ -68,6 +76,21 @@ void entry_key_value(struct entry_key *key, const struct wire_state_entry *entry
     const struct hash slot = entry_slot(entry);
     entry_key_byte(key, PART_SLOT);
     entry_key_add(key, hash_span(&slot));
+}
+
+void entry_key_source(struct entry_key *key, enum entry_range range,
+                      const struct wire_state_entry *entry)
+{
+    entry_key_object(key, range, entry);
+    entry_key_add(key, hash_span(&entry->source));
+}
+
+void entry_key_numbered(struct entry_key *key, enum entry_range range, struct span space,
+                        uint64_t number)
+{
+    entry_key_start(key, range);
+    entry_key_name(key, space);
+    entry_key_number(key, number);
 }
 
 void entry_key_usage(struct entry_key *key, struct span name, struct span actor)
@@ -99,6 +122,13 @@ size_t entry_key_names(struct span key, struct wire_state_entry *ret_names)
     return at;
 }
 
+enum entry_part entry_key_part(struct span key)
+{
+    struct wire_state_entry names;
+
+    return (enum entry_part)key.data[entry_key_names(key, &names)];
+}
+
 struct hash entry_slot(const struct wire_state_entry *entry)
 {
     const enum fold_rule rule = fold_rule_of(entry->kind);
@@ -106,16 +136,18 @@ struct hash entry_slot(const struct wire_state_entry *entry)
 
     if (rule == FOLD_LWW || entry->op == REPORT_ADD)
         return (struct hash){{0}};
+    if (entry->op == REPORT_SUBTRACT)
+        return hash_bytes(span_of("", 0));
     if (rule != FOLD_COUNTER)
         return hash_bytes(entry->value);
     return entry->actor.size == 0 ? hash_bytes(entry->carrier)
                                   : hash_tagged("apm2/instance/1", owner, N_ELEMENTS(owner));
 }
 
-static int age_cmp(const struct wire_state_entry *a, const struct wire_state_entry *b)
+int entry_age_cmp(const struct wire_state_entry *a, const struct wire_state_entry *b)
 {
-    if (a->place != b->place)
-        return u64_cmp(a->place, b->place);
+    if (entry_place(a) != entry_place(b))
+        return u64_cmp(entry_place(a), entry_place(b));
     return a->stamp != b->stamp ? u64_cmp(a->stamp, b->stamp)
                                 : memcmp(a->source.b, b->source.b, sizeof(a->source.b));
 }
@@ -127,14 +159,22 @@ bool entry_beats(const struct wire_state_entry *a, const struct wire_state_entry
     if (a->total != b->total)
         return a->total > b->total;
     if (rule == FOLD_LWW || rule == FOLD_COUNTER)
-        return age_cmp(a, b) > 0;
+        return entry_age_cmp(a, b) > 0;
     /* Nobody can take a file away by reporting its description alone. */
     if (a->file.size != b->file.size && span_eq(a->value, b->value) &&
         (rule == FOLD_SET || a->anchor == b->anchor))
         return a->file.size > 0;
     if (rule == FOLD_ONCE && a->anchor != b->anchor)
         return b->anchor == 0 || (a->anchor != 0 && a->anchor < b->anchor);
-    return age_cmp(a, b) < 0;
+    return entry_age_cmp(a, b) < 0;
+}
+
+uint64_t entry_newest_stamp(const struct wire_state_entry *entry)
+{
+    return entry->op == REPORT_PUT && entry->seen.size == sizeof(uint64_t) &&
+                   fold_rule_of(entry->kind) != FOLD_LWW
+               ? mark_at(entry->seen, 0)
+               : entry->stamp;
 }
 
 uint64_t entry_room(const struct wire_state_entry *entry)

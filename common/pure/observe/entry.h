@@ -18,22 +18,29 @@
 #define ENTRY_KEY_BYTES_MAX 768u
 #define ENTRY_BUCKETS 1024u
 
+/* The ranges c, e, i, n, q, r and w exist only under the rules 5. */
 enum entry_range {
-    RANGE_ADDITION = 'a',  /* object, source: counted already; kept until the horizon */
-    RANGE_FILE = 'f',      /* hash: `value` is the file, which `count` entries refer to */
-    RANGE_HELD = 'h',      /* due time, source: stamped in the future */
-    RANGE_LATE = 'l',      /* object, source: came too late */
-    RANGE_SIZE = 'n',      /* object: a set or a counter has `count` rows; only anchored */
-    RANGE_POSITION = 'p',  /* feed: merged up to record `total`; never anchored */
-    RANGE_SURVIVOR = 's',  /* source: exists only while a removal is applied */
-    RANGE_TOMBSTONE = 't', /* a prefix of values: removed up to the stamp `total` */
-    RANGE_USAGE = 'u',     /* account: uses `total` bytes, and has `count` late entries */
-    RANGE_VALUE = 'v', /* object, part, and for PART_SLOT a hash; then 1 for a slot's runner-up */
+    RANGE_KEPT = 'a',        /* object, then an addition's source or a reserve's key (register.h) */
+    RANGE_CLAIM = 'c',       /* namespace, mark: a claim, its witnesses and its usage (authors.h) */
+    RANGE_UNCONFIRMED = 'e', /* the same key, while the claim lacks witnesses */
+    RANGE_FILE = 'f',        /* hash: `value` is the file, which `count` entries refer to */
+    RANGE_HELD = 'h',        /* due time, source: stamped in the future */
+    RANGE_ORIGIN = 'i',      /* namespace, key: `value` is its origin, say `count` claims */
+    RANGE_LATE = 'l',        /* object, source: has had no effect */
+    RANGE_SIZE = 'n',        /* object: a set or a counter has `count` rows; only anchored */
+    RANGE_POSITION = 'p',    /* feed: how far it is merged; never anchored */
+    RANGE_ACCOUNT = 'q',     /* namespace, capability: `total` bytes of quota, and `count` others */
+    RANGE_RULES = 'r',       /* alone: the state has been converted to the rules 5 */
+    RANGE_SURVIVOR = 's',    /* target, source: only while a removal is applied under the rules 4 */
+    RANGE_TOMBSTONE = 't',   /* a prefix of values: removed up to the stamp `total` */
+    RANGE_USAGE = 'u',       /* node or key: uses `total` bytes, and has `count` late entries */
+    RANGE_VALUE = 'v',       /* object, part, and for PART_SLOT a hash */
+    RANGE_WAITING = 'w',     /* namespace, key, source: waits for the key's origin */
 };
 
 enum entry_part {
     PART_WINNER = 1, /* the last value, the first of once:, or the sum of a counter's additions */
-    PART_SLOT,       /* a set's member, a defect of once:, or one author's total */
+    PART_SLOT,       /* a set's member, a defect of once:, one author's total, or the decreases */
     PART_UNUSABLE,   /* counts records with an unknown schema, or without the number of a counter */
 };
 
@@ -57,12 +64,18 @@ void entry_key_set(struct entry_key *key, struct span bytes);
 void entry_key_start(struct entry_key *key, enum entry_range range);
 void entry_key_add(struct entry_key *key, struct span bytes);
 void entry_key_byte(struct entry_key *key, uint8_t byte);
+void entry_key_number(struct entry_key *key, uint64_t number);
 void entry_key_name(struct entry_key *key, struct span name);
 /* Namespace and id, and the kind unless that is empty. */
 void entry_key_object(struct entry_key *key, enum entry_range range,
                       const struct wire_state_entry *entry);
 /* The first key that a put or an addition competes for. */
 void entry_key_value(struct entry_key *key, const struct wire_state_entry *entry);
+void entry_key_source(struct entry_key *key, enum entry_range range,
+                      const struct wire_state_entry *entry);
+/* In RANGE_CLAIM, RANGE_UNCONFIRMED or RANGE_ACCOUNT. */
+void entry_key_numbered(struct entry_key *key, enum entry_range range, struct span space,
+                        uint64_t number);
 /* Of an actor in a namespace, or with an empty `actor` of a carrier. */
 void entry_key_usage(struct entry_key *key, struct span name, struct span actor);
 /* The lowest key above all that begin with this one. */
@@ -70,9 +83,39 @@ void entry_key_successor(struct entry_key *key);
 /* Sets the three names from a key. Returns the size of the object's key, or 0 if it has none. */
 size_t entry_key_names(struct span key, struct wire_state_entry *ret_names);
 
-/* As in struct fold_version; a counter of an actor has a slot for each instance. */
+/* Of a key in RANGE_VALUE. */
+enum entry_part entry_key_part(struct span key);
+
+static inline bool entry_is_report(const struct wire_state_entry *entry)
+{
+    return entry->writer != 0;
+}
+
+/* Released verifiers fix the fields of an entry. A report's place is always its stamp, so under the
+ * rules 5 that field holds the mark of the claim that pays for the entry. */
+static inline uint64_t entry_place(const struct wire_state_entry *entry)
+{
+    return entry_is_report(entry) ? entry->stamp : entry->place;
+}
+
+/* 0: the entry has no claim. */
+static inline uint64_t entry_claim_mark(const struct wire_state_entry *entry)
+{
+    return entry_is_report(entry) && entry->place > INT64_MAX ? entry->place : 0;
+}
+
+/* Of the latest put that has competed for this row. Under the rules 5, a winner that is not a last
+ * value has that stamp as its `seen` if it is not its own. */
+uint64_t entry_newest_stamp(const struct wire_state_entry *entry);
+
+/* The `seen` of an entry in RANGE_LATE that lost to a removal, and not to the horizon. */
+#define ENTRY_LOST_TO_REMOVAL "removed"
+
+/* Orders by place, stamp and source. */
+int entry_age_cmp(const struct wire_state_entry *a, const struct wire_state_entry *b);
+/* Stands for the value in a set or once:, and for the author and instance in a counter. */
 struct hash entry_slot(const struct wire_state_entry *entry);
-/* Of two entries that compete, true if the first one stays. */
+/* Of two entries that compete under the rules 4, true if the first one stays. */
 bool entry_beats(const struct wire_state_entry *a, const struct wire_state_entry *b);
 /* What it takes of quotas and shares. */
 uint64_t entry_room(const struct wire_state_entry *entry);

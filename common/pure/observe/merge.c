@@ -4,435 +4,176 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/hlc.h"
-#include "common/pure/cert/cert.h"
+#include "common/pure/observe/authors.h"
+#include "common/pure/observe/claim.h"
+#include "common/pure/observe/merge_rows.h"
+#include "common/pure/observe/merge_rules_4.h"
+#include "common/pure/observe/register.h"
+#include "common/pure/observe/removal.h"
+#include "common/pure/observe/sum.h"
 
-#define WITNESS_BYTES 16u
-#define WITNESSES_MAX (2u * VALIDATORS_MAX)
+/* ---- whose item it is ---- */
 
-/* Zeroes the entry if there is none. */
-static bool get(const struct merge *merge, const struct entry_key *key,
-                struct wire_state_entry *ret_entry)
+static void number_source(struct hash *source, uint64_t index)
 {
-    *ret_entry = (struct wire_state_entry){.op = 0};
-    return merge->map.get(merge->map.context, entry_key_span(key), ret_entry);
+    source->b[0] ^= (uint8_t)(index >> 8);
+    source->b[1] ^= (uint8_t)index;
 }
 
-static void put(const struct merge *merge, const struct entry_key *key,
-                const struct wire_state_entry *entry)
+/* Until its author is known, an amount with a request id has its index plus one as `count`. */
+static bool is_unnamed_request(const struct wire_state_entry *entry)
 {
-    merge->map.put(merge->map.context, entry_key_span(key), entry);
+    return report_op_is_amount(entry->op) && entry->count > 0;
 }
 
-static void walk(const struct merge *merge, const struct entry_key *prefix, entry_visit *visit,
-                 void *visitor)
+static bool needs_origin(const struct merge *merge, const struct wire_state_entry *entry)
 {
-    struct entry_key end = *prefix;
-
-    entry_key_successor(&end);
-    merge->map.walk(merge->map.context, entry_key_span(prefix), entry_key_span(&end), visit,
-                    visitor);
+    return merge->is_lawful && entry_claim_mark(entry) != 0 &&
+           (is_unnamed_request(entry) ||
+            (entry->op == REPORT_PUT && fold_rule_of(entry->kind) == FOLD_COUNTER));
 }
 
-/* ---- what follows each entry: accounts and files ---- */
-
-static void count_in(const struct merge *merge, const struct entry_key *key, int64_t bytes,
-                     int64_t n)
+/* Repeats of a request get the same source, and an actor's totals the same slot. */
+static void credit(struct wire_state_entry *entry, struct span origin)
 {
-    struct wire_state_entry counts;
+    static const struct key nobody;
+    uint8_t request[sizeof(entry->writer)];
+    const struct span parts[] = {origin.size > 0 ? origin : span_of(nobody.b, sizeof(nobody.b)),
+                                 span_of(request, sizeof(request))};
 
-    if (bytes == 0 && n == 0)
-        return;
-    (void)get(merge, key, &counts);
-    counts.total += (uint64_t)bytes;
-    counts.count += (uint64_t)n;
-    put(merge, key, counts.total == 0 && counts.count == 0 ? NULL : &counts);
-}
-
-static void key_of_file(struct entry_key *key, struct span digest)
-{
-    entry_key_start(key, RANGE_FILE);
-    entry_key_add(key, digest);
-}
-
-/* An actor pays only for what it can remove. */
-static void charge(const struct merge *merge, uint8_t range, const struct wire_state_entry *entry,
-                   int64_t sign)
-{
-    const int64_t bytes = sign * (int64_t)entry_room(entry), n = range == RANGE_LATE ? sign : 0;
-    UNCLEARED struct entry_key key;
-
-    entry_key_usage(&key, entry->carrier, span_of(NULL, 0));
-    count_in(merge, &key, bytes, n);
-    entry_key_usage(&key, entry->space, entry->actor);
-    if (entry->actor.size > 0)
-        count_in(merge, &key, range == RANGE_VALUE ? bytes : 0, n);
-    key_of_file(&key, entry->file);
-    if (entry->file.size > 0)
-        count_in(merge, &key, 0, sign);
-}
-
-static bool costs_the_same(const struct wire_state_entry *a, const struct wire_state_entry *b)
-{
-    return entry_room(a) == entry_room(b) && span_eq(a->carrier, b->carrier) &&
-           span_eq(a->actor, b->actor) && span_eq(a->file, b->file);
-}
-
-/* An entry that moves is stored at its new key first, so that its file stays. */
-static void store(const struct merge *merge, const struct entry_key *key,
-                  const struct wire_state_entry *entry)
-{
-    struct wire_state_entry old;
-    const bool had = get(merge, key, &old);
-
-    put(merge, key, entry);
-    if (had && entry != NULL && costs_the_same(&old, entry))
-        return;
-    if (entry != NULL)
-        charge(merge, key->bytes[0], entry, 1);
-    if (had)
-        charge(merge, key->bytes[0], &old, -1);
-}
-
-static void drop(const struct merge *merge, struct span key, const struct wire_state_entry *entry)
-{
-    charge(merge, key.data[0], entry, -1);
-    merge->map.put(merge->map.context, key, NULL);
-}
-
-static void key_of_source(struct entry_key *key, enum entry_range range,
-                          const struct wire_state_entry *entry)
-{
-    entry_key_object(key, range, entry);
-    entry_key_add(key, hash_span(&entry->source));
-}
-
-/* ---- values ---- */
-
-/* A removal between the two stamps would take the winner and leave the loser. */
-static void keep_runner_up(const struct merge *merge, struct entry_key key,
-                           struct wire_state_entry loser)
-{
-    struct wire_state_entry old;
-
-    entry_key_byte(&key, 1);
-    loser.count = 0;
-    if (!get(merge, &key, &old) || old.stamp < loser.stamp)
-        store(merge, &key, &loser);
-}
-
-/* NOLINTNEXTLINE(misc-no-recursion): a defect competes once more, with equal values only */
-static void compete(const struct merge *merge, const struct entry_key *key,
-                    const struct wire_state_entry *entry)
-{
-    const enum fold_rule rule = fold_rule_of(entry->kind);
-    struct wire_state_entry old;
-
-    if (!get(merge, key, &old)) {
-        store(merge, key, entry);
+    if (!is_unnamed_request(entry)) {
+        entry->actor = origin;
         return;
     }
-    if (hash_eq(&old.source, &entry->source))
-        return;
-    const bool wins = entry_beats(entry, &old), differs = !span_eq(old.value, entry->value);
-    struct wire_state_entry winner = wins ? *entry : old, loser = wins ? old : *entry;
-    winner.count += loser.count;
-    loser.count = 0;
-    if (differs && rule != FOLD_COUNTER && merge->displaced != NULL)
-        merge->displaced(merge->context, &winner, &loser);
-    if (differs && rule == FOLD_ONCE) {
-        const struct hash slot = entry_slot(&loser);
-        struct entry_key defect = *key;
-        defect.bytes[defect.size - 1] = PART_SLOT;
-        entry_key_add(&defect, hash_span(&slot));
-        compete(merge, &defect, &loser);
-    } else if (loser.stamp > winner.stamp) {
-        keep_runner_up(merge, *key, loser);
-    }
-    if (wins || entry->count > 0)
-        store(merge, key, &winner);
+    mark_put(request, 0, entry->writer - 1);
+    entry->source = hash_tagged("apm2/addition/1", parts, N_ELEMENTS(parts));
+    number_source(&entry->source, entry->count - 1);
+    entry->count = 0;
 }
 
-/* The sum has the author and the stamp of the newest addition. */
-static void add_to_sum(const struct merge *merge, const struct wire_state_entry *entry)
+/* ---- one put or amount ---- */
+
+static void key_of_waiting(struct entry_key *key, const struct wire_state_entry *entry)
 {
-    UNCLEARED struct entry_key key;
-    struct wire_state_entry old, sum = *entry;
-
-    entry_key_value(&key, entry);
-    const bool had = get(merge, &key, &old);
-    sum.total = old.total;
-    if (had && entry_beats(&old, &sum))
-        sum = old;
-    sum.total = entry_sum(old.total, entry->total);
-    sum.anchor = merge->anchor;
-    store(merge, &key, &sum);
+    entry_key_usage(key, entry->space, entry->actor);
+    key->bytes[0] = RANGE_WAITING;
 }
 
-static void add(const struct merge *merge, const struct wire_state_entry *entry)
-{
-    UNCLEARED struct entry_key key;
-    struct wire_state_entry counted;
-
-    key_of_source(&key, RANGE_ADDITION, entry);
-    const bool is_counted = get(merge, &key, &counted);
-    if (!is_counted) {
-        store(merge, &key, entry);
-        add_to_sum(merge, entry);
-    } else if (entry->stamp > counted.stamp) { /* a repetition under one request id */
-        counted.stamp = counted.place = entry->stamp;
-        store(merge, &key, &counted);
-    }
-}
-
-/* ---- removals ---- */
-
-/* The tombstones that can cover an entry are prefixes of one key. Returns their number. */
-static size_t find_tombstones(const struct wire_state_entry *entry, struct entry_key *ret_key,
-                              size_t ret_sizes[3])
-{
-    entry_key_value(ret_key, entry);
-    ret_key->bytes[0] = RANGE_TOMBSTONE;
-    ret_sizes[0] = 1 + entry->space.size + 1 + entry->id.size + 1;
-    ret_sizes[1] = ret_sizes[0] + entry->kind.size + 1;
-    ret_sizes[2] = ret_key->size;
-    if (entry->kind.size == 0)
-        return 1;
-    return fold_rule_of(entry->kind) == FOLD_SET && entry->value.size > 0 ? 3 : 2;
-}
-
-static bool is_removed(const struct merge *merge, const struct wire_state_entry *entry)
-{
-    UNCLEARED struct entry_key key;
-    struct wire_state_entry tombstone;
-    size_t sizes[3];
-
-    for (size_t i = find_tombstones(entry, &key, sizes); i-- > 0;) {
-        key.size = sizes[i];
-        if (get(merge, &key, &tombstone) && entry->stamp <= tombstone.total)
-            return true;
-    }
-    return false;
-}
-
-static bool is_validator(const struct merge *merge, uint64_t mark)
-{
-    for (size_t k = 0; k < N_ELEMENTS(merge->validators); k++)
-        for (size_t i = 0; i < merge->validators[k].size / sizeof(mark); i++)
-            if (mark_at(merge->validators[k], i) == mark)
-                return true;
-    return false;
-}
-
-/* A tombstone's value lists each carrier's mark and the highest stamp that it has carried. */
-static struct span add_witness(struct span old, uint64_t mark, uint64_t stamp, uint8_t *out)
-{
-    size_t n = 1;
-
-    for (size_t i = 0; i < old.size / WITNESS_BYTES && n < WITNESSES_MAX; i++) {
-        if (mark_at(old, 2 * i) != mark)
-            memcpy(out + n++ * WITNESS_BYTES, old.data + i * WITNESS_BYTES, WITNESS_BYTES);
-        else if (mark_at(old, 2 * i + 1) > stamp)
-            stamp = mark_at(old, 2 * i + 1);
-    }
-    mark_put(out, 0, mark);
-    mark_put(out, 1, stamp);
-    return span_of(out, n * WITNESS_BYTES);
-}
-
-static uint64_t witnessed_stamp(const struct merge *merge, struct span witnesses)
-{
-    const size_t a = merge->validators[0].size, b = merge->validators[1].size;
-    const uint32_t f = faulty_max((uint32_t)((a < b ? a : b) / sizeof(uint64_t)));
-    uint64_t highest = 0;
-
-    for (size_t i = 0; i < witnesses.size / WITNESS_BYTES; i++) {
-        const uint64_t stamp = mark_at(witnesses, 2 * i + 1);
-        uint32_t n = 0;
-        for (size_t k = 0; k < witnesses.size / WITNESS_BYTES; k++)
-            n += mark_at(witnesses, 2 * k + 1) >= stamp;
-        if (n > f && stamp > highest)
-            highest = stamp;
-    }
-    return highest;
-}
-
-struct sweep {
-    const struct merge *merge;
-    uint64_t up_to;
-};
-
-/* A defect or a runner-up may have lost only to what is removed now, so it competes again. A walk
- * may not change other keys of its range, so the entry waits in another one. */
-static void set_aside_if_loser(const struct merge *merge, struct span key,
-                               const struct wire_state_entry *entry)
-{
-    UNCLEARED struct entry_key own;
-    struct wire_state_entry names;
-
-    entry_key_value(&own, entry);
-    if (span_eq(key, entry_key_span(&own)) ||
-        key.data[entry_key_names(key, &names)] == PART_UNUSABLE)
-        return;
-    entry_key_start(&own, RANGE_SURVIVOR);
-    entry_key_add(&own, hash_span(&entry->source));
-    store(merge, &own, entry);
-    drop(merge, key, entry);
-}
-
-static void compete_again(void *context, struct span key, const struct wire_state_entry *entry)
-{
-    struct merge merge = *((const struct sweep *)context)->merge;
-    UNCLEARED struct entry_key own;
-
-    merge.displaced = NULL; /* its conflicts are known already */
-    entry_key_value(&own, entry);
-    compete(&merge, &own, entry);
-    drop(&merge, key, entry);
-}
-
-/* Sums go too, and are made again from the additions that stay. Those that have expired are older
- * than any removal that still counts. */
-static void sweep_entry(void *context, struct span key, const struct wire_state_entry *entry)
-{
-    const struct sweep *sweep = context;
-
-    if (entry->stamp <= sweep->up_to || (key.data[0] == RANGE_VALUE && entry->op == REPORT_ADD))
-        drop(sweep->merge, key, entry);
-    else if (key.data[0] == RANGE_ADDITION)
-        add_to_sum(sweep->merge, entry);
-    else
-        set_aside_if_loser(sweep->merge, key, entry);
-}
-
-static void remove_up_to(const struct merge *merge, const struct wire_state_entry *entry)
-{
-    uint8_t witnesses[WITNESSES_MAX * WITNESS_BYTES];
-    struct wire_state_entry old, tombstone = *entry;
-    UNCLEARED struct entry_key key;
-    size_t sizes[3];
-
-    if (!is_validator(merge, mark_of(entry->carrier)))
-        return;
-    const size_t n = find_tombstones(entry, &key, sizes);
-    key.size = sizes[n - 1];
-    (void)get(merge, &key, &old);
-    tombstone.value = add_witness(old.value, mark_of(entry->carrier), entry->stamp, witnesses);
-    tombstone.stamp = old.stamp > entry->stamp ? old.stamp : entry->stamp;
-    struct sweep sweep = {merge, witnessed_stamp(merge, tombstone.value)};
-    const bool is_new = sweep.up_to > old.total && feed_hlc_ms(sweep.up_to) >= merge->horizon_ms;
-    tombstone.total = is_new ? sweep.up_to : old.total;
-    store(merge, &key, &tombstone);
-    if (!is_new)
-        return;
-    key.bytes[0] = RANGE_VALUE;
-    walk(merge, &key, sweep_entry, &sweep);
-    key.bytes[0] = RANGE_ADDITION;
-    if (n < 3)
-        walk(merge, &key, sweep_entry, &sweep);
-    entry_key_start(&key, RANGE_SURVIVOR);
-    walk(merge, &key, compete_again, &sweep);
-}
-
-bool merge_has_carried_removal(struct entry_map map, const struct wire_state_entry *entry,
-                               uint64_t mark)
-{
-    UNCLEARED struct entry_key key;
-    struct wire_state_entry tombstone;
-    size_t sizes[3];
-
-    for (size_t i = find_tombstones(entry, &key, sizes); i-- > 0;) {
-        if (!map.get(map.context, span_of(key.bytes, sizes[i]), &tombstone))
-            continue;
-        for (size_t k = 0; k < tombstone.value.size / WITNESS_BYTES; k++)
-            if (mark_at(tombstone.value, 2 * k) == mark &&
-                mark_at(tombstone.value, 2 * k + 1) >= entry->stamp)
-                return true;
-    }
-    return false;
-}
-
-/* ---- the way in ---- */
-
-static void apply(const struct merge *merge, struct wire_state_entry entry)
+/* Returns false if the entry has to wait for its author's origin. */
+static bool apply(struct merge *merge, struct wire_state_entry entry)
 {
     UNCLEARED struct entry_key key;
 
     entry.anchor = merge->anchor;
-    if (entry.op == REPORT_REMOVE) {
-        remove_up_to(merge, &entry);
-        return;
+    if (removal_covers(merge, &entry))
+        return true;
+    struct span origin = entry.actor;
+    if (needs_origin(merge, &entry) &&
+        (origin = authors_origin(merge, entry.space, entry.actor)).size == 0) {
+        key_of_waiting(&key, &entry);
+        entry_key_add(&key, hash_span(&entry.source));
+        merge_store(merge, &key, &entry);
+        return false;
     }
-    if (is_removed(merge, &entry))
-        return;
-    entry_key_value(&key, &entry);
-    if (entry.op == REPORT_ADD)
-        add(merge, &entry);
+    credit(&entry, origin);
+    if (!merge->is_lawful)
+        merge_rules_4_put(merge, &entry);
+    else if (report_op_is_amount(entry.op))
+        sum_add(merge, &entry);
     else
-        compete(merge, &key, &entry);
+        register_put(merge, &entry);
+    return true;
 }
 
-static void key_of_held(struct entry_key *key, uint64_t due_ms)
+static void note_due(struct merge *merge, uint64_t due_ms)
 {
-    uint8_t due[sizeof(due_ms)];
-
-    mark_put(due, 0, due_ms);
-    entry_key_start(key, RANGE_HELD);
-    entry_key_add(key, span_of(due, sizeof(due)));
+    if (due_ms < merge->due_ms)
+        merge->due_ms = due_ms;
 }
 
 static void hold(struct merge *merge, const struct wire_state_entry *entry, uint64_t due_ms)
 {
     UNCLEARED struct entry_key key;
 
-    key_of_held(&key, due_ms);
+    entry_key_start(&key, RANGE_HELD);
+    entry_key_number(&key, due_ms);
     entry_key_add(&key, hash_span(&entry->source));
-    store(merge, &key, entry);
-    if (due_ms < merge->due_ms)
-        merge->due_ms = due_ms;
+    merge_store(merge, &key, entry);
+    note_due(merge, due_ms);
 }
 
-static void list_as_late(struct merge *merge, struct wire_state_entry entry)
+static bool is_late(const struct merge *merge, const struct wire_state_entry *entry)
+{
+    return feed_hlc_ms(entry->stamp) <
+           (entry_is_report(entry) ? merge->horizon_ms : merge->node_horizon_ms);
+}
+
+static void list_as_late(struct merge *merge, const struct wire_state_entry *entry)
 {
     UNCLEARED struct entry_key key;
     struct wire_state_entry known;
 
-    entry_key_value(&key, &entry);
-    if (get(merge, &key, &known) && hash_eq(&known.source, &entry.source))
+    entry_key_value(&key, entry);
+    if (merge_get(merge, &key, &known) && hash_eq(&known.source, &entry->source))
         return; /* another copy came in time */
-    entry.carried = feed_hlc(merge->now_ms, 0);
-    key_of_source(&key, RANGE_LATE, &entry);
-    store(merge, &key, &entry);
+    merge_list_late(merge, *entry);
     merge->n_late++;
 }
 
-static void plan(const struct merge *merge, const struct wire_state_entry *entry)
+/* Returns as `apply` does. */
+static bool enter(struct merge *merge, const struct wire_state_entry *entry)
 {
-    UNCLEARED struct entry_key key;
-    size_t sizes[3];
-
-    for (size_t i = find_tombstones(entry, &key, sizes); i-- > 0;)
-        merge->map.expect(merge->map.context, span_of(key.bytes, sizes[i]));
-    key.bytes[0] = RANGE_VALUE;
-    merge->map.expect(merge->map.context, entry_key_span(&key));
-    key_of_source(&key, RANGE_ADDITION, entry);
-    if (entry->op == REPORT_ADD)
-        merge->map.expect(merge->map.context, entry_key_span(&key));
-}
-
-/* A removal is never held: an honest witness has checked its stamp. */
-static void enter(struct merge *merge, const struct wire_state_entry *entry, uint64_t horizon_ms,
-                  uint64_t ahead_max_ms)
-{
+    const uint64_t ahead_max_ms = entry_is_report(entry) ? REPORT_AHEAD_MAX_MS : HLC_AHEAD_MAX_MS;
     const uint64_t stamp_ms = feed_hlc_ms(entry->stamp);
 
-    if (merge->is_planning)
-        plan(merge, entry);
-    else if (stamp_ms < horizon_ms)
-        list_as_late(merge, *entry);
-    else if (stamp_ms > merge->now_ms + ahead_max_ms && entry->op != REPORT_REMOVE)
+    if (is_late(merge, entry))
+        list_as_late(merge, entry);
+    else if (stamp_ms > merge->now_ms + ahead_max_ms)
         hold(merge, entry, stamp_ms - ahead_max_ms);
     else
-        apply(merge, *entry);
+        return apply(merge, *entry);
+    return true;
+}
+
+/* The file is held for as long as the entry looks for its place. */
+static void enter_with_file(struct merge *merge, struct wire_state_entry entry, struct span file)
+{
+    uint8_t digest[crypto_hash_sha256_BYTES];
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry kept;
+
+    (void)crypto_hash_sha256(digest, file.data, file.size);
+    entry.file = span_of(digest, sizeof(digest));
+    entry_key_start(&key, RANGE_FILE);
+    entry_key_add(&key, entry.file);
+    (void)merge_get(merge, &key, &kept);
+    kept.value = file;
+    kept.count++;
+    merge_put(merge, &key, &kept);
+    (void)enter(merge, &entry);
+    merge_count(merge, &key, 0, -1);
+}
+
+/* Only a put that is not simply the last one is likely to become a reserve. */
+static void plan(struct merge *merge, const struct wire_state_entry *entry)
+{
+    UNCLEARED struct entry_key key, other;
+
+    merge_spend(merge, entry);
+    removal_plan(merge, entry);
+    if (entry->op == REPORT_REMOVE)
+        return;
+    entry_key_value(&key, entry);
+    merge_expect(merge, &key);
+    if (merge_size_key(merge, entry_key_span(&key), entry, &other))
+        merge_expect(merge, &other);
+    if (report_op_is_amount(entry->op)) {
+        entry_key_source(&other, RANGE_KEPT, entry);
+        merge_expect(merge, &other);
+    } else if (merge->is_lawful && fold_rule_of(entry->kind) != FOLD_LWW) {
+        register_reserve_key(&other, entry_key_span(&key), entry);
+        merge_expect(merge, &other);
+    }
 }
 
 static uint64_t total_of(struct span kind, struct span value)
@@ -442,26 +183,16 @@ static uint64_t total_of(struct span kind, struct span value)
     return fold_rule_of(kind) == FOLD_COUNTER ? reader_u64(&reader) : 0;
 }
 
-static void count_unusable(const struct merge *merge, struct wire_state_entry entry)
-{
-    UNCLEARED struct entry_key key;
-    struct wire_state_entry old;
+/* ---- nodes' records ---- */
 
-    entry_key_object(&key, RANGE_VALUE, &entry);
-    entry_key_byte(&key, PART_UNUSABLE);
-    (void)get(merge, &key, &old);
-    entry.count += old.count;
-    entry.value = span_of(NULL, 0);
-    store(merge, &key, &entry);
-}
-
-void merge_record(struct merge *merge, const struct wire_feed_record *record, const struct hash *id,
-                  bool has_known_schema)
+static struct wire_state_entry entry_of_record(const struct wire_feed_record *record,
+                                               const struct hash *id)
 {
     const enum fold_rule rule = fold_rule_of(record->kind);
     const bool has_place =
         (rule == FOLD_LWW || rule == FOLD_COUNTER) && record->place > record->hlc;
-    const struct wire_state_entry entry = {
+
+    return (struct wire_state_entry){
         .space = record->space,
         .id = record->key,
         .kind = record->kind,
@@ -475,12 +206,46 @@ void merge_record(struct merge *merge, const struct wire_feed_record *record, co
         .seen = hash_span(&record->prev),
         .value = record->payload,
     };
-
-    if (has_known_schema && fold_takes(record->kind, record->payload))
-        enter(merge, &entry, merge->node_horizon_ms, HLC_AHEAD_MAX_MS);
-    else if (!merge->is_planning)
-        count_unusable(merge, entry);
 }
+
+static void count_unusable(struct merge *merge, struct wire_state_entry entry)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry old;
+
+    entry_key_object(&key, RANGE_VALUE, &entry);
+    entry_key_byte(&key, PART_UNUSABLE);
+    (void)merge_get(merge, &key, &old);
+    entry.count += old.count;
+    entry.value = span_of(NULL, 0);
+    merge_store(merge, &key, &entry);
+}
+
+bool merge_record(struct merge *merge, const struct wire_feed_record *record, const struct hash *id,
+                  bool has_known_schema)
+{
+    const struct wire_state_entry entry = entry_of_record(record, id);
+
+    if (merge->budget <= 0 || removal_blocks(merge, &entry, NULL))
+        return false;
+    merge_spend(merge, &entry);
+    if (has_known_schema && fold_takes(record->kind, record->payload))
+        (void)enter(merge, &entry);
+    else
+        count_unusable(merge, entry);
+    merge_write_charges(merge);
+    return true;
+}
+
+void merge_plan_record(struct merge *merge, const struct wire_feed_record *record,
+                       const struct hash *id)
+{
+    const struct wire_state_entry entry = entry_of_record(record, id);
+
+    plan(merge, &entry);
+}
+
+/* ---- reports ---- */
 
 struct wire_state_entry merge_entry_of(const struct wire_signed_report *report,
                                        const struct wire_reported *item)
@@ -500,98 +265,196 @@ struct wire_state_entry merge_entry_of(const struct wire_signed_report *report,
     };
 }
 
-/* The file is held for as long as the entry looks for its place. */
-static void enter_with_file(struct merge *merge, struct wire_state_entry entry, struct span file)
-{
-    uint8_t digest[crypto_hash_sha256_BYTES];
-    UNCLEARED struct entry_key key;
-    struct wire_state_entry kept;
+/* A report as one node has carried it. */
+struct copy {
+    const struct wire_feed_record *record;
+    const struct carried *carried;
+    struct span claim; /* empty: it has no key, or the rules 4 apply */
+    uint64_t mark;
+    uint8_t implied[CLAIM_BYTES_MAX];
+};
 
-    (void)crypto_hash_sha256(digest, file.data, file.size);
-    entry.file = span_of(digest, sizeof(digest));
-    key_of_file(&key, entry.file);
-    (void)get(merge, &key, &kept);
-    kept.value = file;
-    kept.count++;
-    put(merge, &key, &kept);
-    enter(merge, &entry, merge->horizon_ms, REPORT_AHEAD_MAX_MS);
-    count_in(merge, &key, 0, -1);
+/* A report without a claim was accepted under the rules 4, when every key was its own origin. */
+static void find_claim(const struct merge *merge, struct copy *copy)
+{
+    const struct key *key = &copy->carried->report.actor;
+    size_t cursor = 0;
+
+    if (!merge->is_lawful || key_is_zero(key))
+        return;
+    if (!blobs_next(&copy->carried->claims, &cursor, &copy->claim))
+        copy->claim =
+            claim_encode(&(struct wire_author_claim){.key = *key, .origin = *key}, copy->implied);
+    copy->mark = claim_mark(copy->claim);
 }
 
-static struct hash name_of_request(const struct wire_signed_report *report)
+static struct wire_state_entry entry_of_item(const struct merge *merge, const struct copy *copy,
+                                             const struct wire_reported *item, uint32_t index)
 {
-    uint8_t request[sizeof(report->writer)];
-    const struct span parts[] = {span_of(report->actor.b, sizeof(report->actor.b)),
-                                 span_of(request, sizeof(request))};
+    const struct wire_signed_report *report = &copy->carried->report;
+    struct wire_state_entry entry = merge_entry_of(report, item);
 
-    mark_put(request, 0, report->writer);
-    return hash_tagged("apm2/addition/1", parts, N_ELEMENTS(parts));
+    entry.carrier = copy->record->author;
+    entry.carried = copy->record->hlc;
+    entry.stamp = report->stamp + index;
+    entry.place = copy->mark != 0 ? copy->mark : entry.stamp;
+    entry.source = copy->carried->id;
+    number_source(&entry.source, index);
+    if (report_op_is_amount(item->op) && report_has_request_id(report))
+        entry.count = index + 1;
+    if (!merge->is_lawful)
+        credit(&entry, entry.actor);
+    if (item->op == REPORT_PUT && fold_rule_of(item->kind) == FOLD_LWW)
+        entry.seen = copy->carried->seen;
+    return entry;
+}
+
+/* A removal is never held: an honest witness has checked its stamp. */
+static bool merge_item(struct merge *merge, const struct copy *copy,
+                       const struct wire_reported *item, struct merge_progress *progress)
+{
+    struct wire_state_entry entry = entry_of_item(merge, copy, item, progress->index);
+
+    if (merge->budget <= 0 || removal_blocks(merge, &entry, &progress->sweep))
+        return false;
+    merge_spend(merge, &entry);
+    if (item->op == REPORT_REMOVE && !is_late(merge, &entry)) {
+        entry.anchor = merge->anchor;
+        return removal_apply(merge, &entry, &progress->sweep);
+    }
+    if (item->file.size > 0)
+        enter_with_file(merge, entry, item->file);
+    else if (!enter(merge, &entry))
+        progress->has_waiting = true;
+    return true;
 }
 
 bool merge_report(struct merge *merge, const struct wire_feed_record *record,
-                  const struct carried *carried)
+                  const struct carried *carried, struct merge_progress *progress)
 {
+    struct copy copy = {.record = record, .carried = carried};
     struct wire_reported item;
-    size_t cursor = 0;
-    bool removes = false;
+    struct span claim;
 
-    for (uint32_t i = 0; report_next(&carried->report, &cursor, &item); i++) {
-        struct wire_state_entry entry = merge_entry_of(&carried->report, &item);
-        entry.carrier = record->author;
-        entry.carried = record->hlc;
-        entry.stamp = entry.place = carried->report.stamp + i;
-        entry.source = item.op == REPORT_ADD && carried->report.writer % 2 == 0
-                           ? name_of_request(&carried->report)
-                           : carried->id;
-        entry.source.b[0] ^= (uint8_t)(i >> 8);
-        entry.source.b[1] ^= (uint8_t)i;
-        if (item.op == REPORT_PUT && fold_rule_of(item.kind) == FOLD_LWW)
-            entry.seen = carried->seen;
-        if (item.file.size > 0 && !merge->is_planning)
-            enter_with_file(merge, entry, item.file);
+    if (!merge->is_lawful && carried_needs_rules_5(carried))
+        return true;
+    find_claim(merge, &copy);
+    if (copy.mark != 0)
+        authors_witness(merge, record, copy.claim);
+    for (size_t cursor = 0; copy.mark == 0 && blobs_next(&carried->claims, &cursor, &claim);) {
+        authors_witness(merge, record, claim);
+        merge->budget--;
+    }
+    for (size_t next = progress->cursor;
+         report_next(&carried->report, &next, &item) && merge_item(merge, &copy, &item, progress);
+         progress->index++)
+        progress->cursor = next;
+    merge_write_charges(merge);
+    return progress->index == carried->report.items.n;
+}
+
+/* The plan takes the carrier's word for the origin. */
+void merge_plan_report(struct merge *merge, const struct wire_feed_record *record,
+                       const struct carried *carried, const struct merge_progress *progress)
+{
+    struct copy copy = {.record = record, .carried = carried};
+    struct wire_author_claim claim = {.origin = carried->report.actor};
+    size_t cursor = progress->cursor;
+    struct wire_reported item;
+
+    find_claim(merge, &copy);
+    (void)claim_decode(copy.claim, &claim);
+    for (uint32_t i = progress->index;
+         merge->budget > 0 && report_next(&carried->report, &cursor, &item); i++) {
+        struct wire_state_entry entry = entry_of_item(merge, &copy, &item, i);
+        entry.anchor = merge->anchor;
+        credit(&entry, span_of(claim.origin.b, entry.actor.size));
+        plan(merge, &entry);
+    }
+}
+
+/* ---- entries that have waited ---- */
+
+/* Deals with one row. Moves the key further if the rows behind it have to wait too. */
+static bool release_row(struct merge *merge, struct entry_key *key)
+{
+    struct wire_state_entry entry;
+
+    if (!merge_get(merge, key, &entry))
+        return true; /* the map has failed */
+    merge_spend(merge, &entry);
+    if (key->bytes[0] == RANGE_UNCONFIRMED) {
+        authors_review(merge, key);
+        return true;
+    }
+    const uint64_t due_ms = mark_at(span_of(key->bytes + 1, sizeof(uint64_t)), 0);
+    if (key->bytes[0] == RANGE_HELD && due_ms > merge->now_ms) {
+        note_due(merge, due_ms);
+        entry_key_start(key, RANGE_WAITING);
+        return true;
+    }
+    if (key->bytes[0] == RANGE_WAITING &&
+        authors_origin(merge, entry.space, entry.actor).size == 0) {
+        key_of_waiting(key, &entry);
+        entry_key_successor(key);
+        return true;
+    }
+    if (removal_blocks(merge, &entry, NULL))
+        return false;
+    (void)apply(merge, entry);
+    merge_drop(merge, entry_key_span(key), &entry);
+    return true;
+}
+
+bool merge_release(struct merge *merge, struct entry_key *at)
+{
+    if (at->size == 0)
+        entry_key_start(at, RANGE_UNCONFIRMED);
+    while (at->size > 0 && merge->budget > 0) {
+        struct entry_key key = *at;
+        const enum entry_search result =
+            merge->map.search(merge->map.context, span_of(at->bytes, 1), UINT64_MAX, &key);
+        if (result == SEARCH_UNFINISHED || (result == SEARCH_FOUND && !release_row(merge, &key)))
+            break;
+        if (result == SEARCH_FOUND)
+            *at = key;
+        else if (at->bytes[0] == RANGE_WAITING)
+            at->size = 0;
         else
-            enter(merge, &entry, merge->horizon_ms, REPORT_AHEAD_MAX_MS);
-        removes |= item.op == REPORT_REMOVE;
+            entry_key_start(at, at->bytes[0] == RANGE_UNCONFIRMED ? RANGE_HELD : RANGE_WAITING);
     }
-    return removes;
+    merge_write_charges(merge);
+    return at->size == 0;
 }
 
-/* ---- time ---- */
+/* ---- for the caller ---- */
 
-static void release_entry(void *context, struct span key, const struct wire_state_entry *entry)
+bool merge_has_carried_removal(struct entry_map map, const struct wire_state_entry *entry,
+                               uint64_t mark)
 {
-    apply(context, *entry);
-    drop(context, key, entry);
+    return removal_was_carried_by(&(struct merge){.map = map}, entry, mark);
 }
 
-void merge_release(struct merge *merge)
+uint64_t merge_due_stamp(bool is_lawful, struct span key, const struct wire_state_entry *entry)
 {
-    struct entry_key from, to;
-
-    key_of_held(&from, 0);
-    key_of_held(&to, merge->now_ms + 1);
-    merge->map.walk(merge->map.context, entry_key_span(&from), entry_key_span(&to), release_entry,
-                    merge);
+    if (key.data[0] != RANGE_VALUE)
+        return entry->stamp;
+    if (!is_lawful)
+        return merge_rules_4_is_always_due(key, entry) ? 0 : entry->stamp;
+    return report_op_is_amount(entry->op) ? sum_due_stamp(entry) : entry->stamp;
 }
 
-static void expire_entry(void *context, struct span key, const struct wire_state_entry *entry)
+size_t merge_prefixes(struct span key, size_t ret_sizes[3])
 {
-    const struct sweep *sweep = context;
+    static const uint8_t searched_whole[] = {RANGE_UNCONFIRMED, RANGE_HELD, RANGE_SURVIVOR,
+                                             RANGE_WAITING};
+    struct wire_state_entry names = {.op = 0};
 
-    if (key.data[0] == RANGE_LATE
-            ? feed_hlc_ms(entry->carried) + MERGE_LATE_KEPT_MS < sweep->merge->now_ms
-            : entry->stamp < sweep->up_to)
-        drop(sweep->merge, key, entry);
-}
-
-void merge_expire(struct merge *merge, uint64_t horizon_ms)
-{
-    static const enum entry_range ranges[] = {RANGE_ADDITION, RANGE_LATE, RANGE_TOMBSTONE};
-    struct sweep sweep = {merge, feed_hlc(horizon_ms, 0)};
-    struct entry_key prefix;
-
-    for (size_t i = 0; horizon_ms > merge->horizon_ms && i < N_ELEMENTS(ranges); i++) {
-        entry_key_start(&prefix, ranges[i]);
-        walk(merge, &prefix, expire_entry, &sweep);
-    }
+    ret_sizes[0] = 1;
+    if (key.data[0] != RANGE_VALUE && key.data[0] != RANGE_KEPT)
+        return memchr(searched_whole, key.data[0], sizeof(searched_whole)) != NULL;
+    ret_sizes[1] = entry_key_names(key, &names);
+    ret_sizes[0] = 1 + names.space.size + 1 + names.id.size + 1;
+    ret_sizes[2] = ret_sizes[1] + 1 + sizeof(struct hash);
+    return ret_sizes[2] <= key.size ? 3 : 2;
 }

@@ -2,67 +2,54 @@
  * merge - how records and reports change the entries of the state (entry.h).
  *
  * Pure: the caller's map holds the entries. The same entries, records and settings give the same
- * bytes, which anchors rely on. Records in another order give the same values, and for nodes'
- * records those of common/pure/fold.
+ * bytes, which anchors rely on. Under the rules 5, records in any order and with any repeats also
+ * give the same values.
+ *
+ * Work is done in slices. A function that returns false has used up `budget`, or has met an id
+ * that an unfinished removal is changing. The caller may merge other records before it calls again.
  */
 #ifndef APM2_OBSERVE_MERGE_H
 #define APM2_OBSERVE_MERGE_H
 
-#include "common/pure/observe/entry.h"
-#include "common/pure/observe/report.h"
-
-#define MERGE_LATE_KEPT_MS (7u * 86400000ull)
-
-/* Entries that the map hands out stay valid until the call of this module returns, or during a
- * walk until the visit does. */
-typedef void entry_visit(void *context, struct span key, const struct wire_state_entry *entry);
-struct entry_map {
-    void *context;
-    bool (*get)(void *context, struct span key, struct wire_state_entry *ret_entry);
-    /* NULL deletes. */
-    void (*put)(void *context, struct span key, const struct wire_state_entry *entry);
-    /* Visits the keys from `from` to below `to`. A visit may change its own key, and keys outside.
-     */
-    void (*walk)(void *context, struct span from, struct span to, entry_visit *visit,
-                 void *visitor);
-    /* The key is about to be read. */
-    void (*expect)(void *context, struct span key);
-};
-
-struct merge {
-    struct entry_map map;
-    uint64_t anchor; /* that is being computed; 0: the live state */
-    uint64_t now_ms;
-    uint64_t horizon_ms, node_horizon_ms;
-    /* Marks of the validators of the last anchor, and of the present ones. A removal takes effect
-     * when more than f of them have carried it, so an honest node has checked the right. */
-    struct span validators[2];
-    /* Two different values have competed. May be NULL. */
-    void (*displaced)(void *context, const struct wire_state_entry *winner,
-                      const struct wire_state_entry *loser);
-    void *context;
-    bool is_planning; /* change nothing, and only tell the map which keys to expect */
-    uint64_t n_late;  /* counts up */
-    uint64_t due_ms;  /* is lowered to when a held entry is due */
-};
+#include "common/pure/observe/merge_state.h"
 
 /* A node's own record, whose leaf is `id`. */
-void merge_record(struct merge *merge, const struct wire_feed_record *record, const struct hash *id,
-                  bool has_known_schema);
-/* The caller has checked the signature. Returns true if the report contains a removal. */
-bool merge_report(struct merge *merge, const struct wire_feed_record *record,
-                  const struct carried *carried);
-/* Lets the held entries in whose time has come. */
-void merge_release(struct merge *merge);
-/* Forgets what only reports before the new horizon would need. */
-void merge_expire(struct merge *merge, uint64_t horizon_ms);
+WARN_UNUSED bool merge_record(struct merge *merge, const struct wire_feed_record *record,
+                              const struct hash *id, bool has_known_schema);
 
-/* Has the validator with this mark carried a removal of the entry? Others may still have to. */
-bool merge_has_carried_removal(struct entry_map map, const struct wire_state_entry *entry,
-                               uint64_t mark);
+/* How far a report is merged. Begins as zeros, and may not move while a removal is unfinished. */
+struct merge_progress {
+    size_t cursor; /* for report_next */
+    uint32_t index;
+    bool has_waiting; /* an item waits for its author's origin */
+    struct sweep sweep;
+};
+/* The caller has checked the signature. */
+WARN_UNUSED bool merge_report(struct merge *merge, const struct wire_feed_record *record,
+                              const struct carried *carried, struct merge_progress *progress);
+
+/* These change nothing. They tell the map what it will be asked for, and use up `budget`. */
+void merge_plan_record(struct merge *merge, const struct wire_feed_record *record,
+                       const struct hash *id);
+void merge_plan_report(struct merge *merge, const struct wire_feed_record *record,
+                       const struct carried *carried, const struct merge_progress *progress);
+
+/* Lets in the entries whose time has come, or whose author's origin is known now. `at` keeps the
+ * place between slices, and begins and ends empty. */
+WARN_UNUSED bool merge_release(struct merge *merge, struct entry_key *at);
 
 /* The entry of a report's item, without its source and its file's hash. */
 struct wire_state_entry merge_entry_of(const struct wire_signed_report *report,
                                        const struct wire_reported *item);
+/* Has the validator with this mark carried a removal of the entry? Others may still have to. */
+bool merge_has_carried_removal(struct entry_map map, const struct wire_state_entry *entry,
+                               uint64_t mark);
+
+/* ---- for the map's `search` ---- */
+
+/* The lowest stamp of a removal that has to visit this row. */
+uint64_t merge_due_stamp(bool is_lawful, struct span key, const struct wire_state_entry *entry);
+/* The sizes of the prefixes by which this key may be searched. Returns their number. */
+size_t merge_prefixes(struct span key, size_t ret_sizes[3]);
 
 #endif

@@ -4,6 +4,7 @@
 #include "common/pure/cert/cert.h"
 #include "common/pure/feed/feed_share.h"
 #include "common/pure/fold/fold.h"
+#include "common/pure/observe/claim.h"
 
 const char *report_right(uint64_t op)
 {
@@ -34,8 +35,21 @@ const char *report_item_flaw(const struct wire_reported *item)
     return item->value.size == 0 ? "value: is missing" : NULL;
 }
 
-const char *report_decode(struct span bytes, struct wire_signed_report *ret_report)
+static void summarise(struct report_summary *summary, const struct wire_reported *item)
 {
+    summary->removes |= item->op == REPORT_REMOVE;
+    summary->subtracts |= item->op == REPORT_SUBTRACT;
+    summary->has_once |= fold_rule_of(item->kind) == FOLD_ONCE;
+    if (summary->first_id.size == 0 || entry_key_cmp(item->id, summary->first_id) < 0)
+        summary->first_id = item->id;
+    if (entry_key_cmp(item->id, summary->last_id) > 0)
+        summary->last_id = item->id;
+}
+
+const char *report_summarise(struct span bytes, struct wire_signed_report *ret_report,
+                             struct report_summary *ret_summary)
+{
+    struct report_summary summary = {.removes = false};
     struct wire_signed_report report;
     struct wire_reported item;
     struct span blob;
@@ -56,9 +70,18 @@ const char *report_decode(struct span bytes, struct wire_signed_report *ret_repo
             return flaw;
         if (item.op == REPORT_REMOVE && key_is_zero(&report.actor))
             return "a removal needs an actor's key";
+        summarise(&summary, &item);
     }
     *ret_report = report;
+    *ret_summary = summary;
     return NULL;
+}
+
+const char *report_decode(struct span bytes, struct wire_signed_report *ret_report)
+{
+    struct report_summary summary;
+
+    return report_summarise(bytes, ret_report, &summary);
 }
 
 bool report_next(const struct wire_signed_report *report, size_t *cursor,
@@ -96,14 +119,37 @@ bool report_verify(const struct hash *chain, const struct hash *id,
                              &report->signature);
 }
 
+static bool decode_either_form(struct span payload, struct wire_attested_report *ret_outer)
+{
+    struct wire_carried_report plain;
+
+    if (wire_decode_as(WIRE_carried_report, payload, &plain) == WIRE_OK) {
+        *ret_outer = (struct wire_attested_report){.seen = plain.seen, .report = plain.report};
+        return plain.report.size > 0;
+    }
+    return wire_decode_as(WIRE_attested_report, payload, ret_outer) == WIRE_OK &&
+           ret_outer->claims.n > 0;
+}
+
 bool carried_decode(const struct wire_feed_record *record, struct carried *ret_carried)
 {
-    struct wire_carried_report outer;
-    struct wire_signed_report report;
+    struct wire_attested_report outer;
+    struct wire_author_claim claim;
+    struct span bytes;
 
-    if (wire_decode_as(WIRE_carried_report, record->payload, &outer) != WIRE_OK ||
-        report_decode(outer.report, &report) != NULL || !span_eq(report.space, record->space))
+    if (!decode_either_form(record->payload, &outer))
         return false;
-    *ret_carried = (struct carried){report, report_id(outer.report), outer.seen};
+    struct carried carried = {.seen = outer.seen, .claims = outer.claims};
+    const bool has_report = outer.report.size > 0;
+    if (has_report && (report_summarise(outer.report, &carried.report, &carried.summary) != NULL ||
+                       !span_eq(carried.report.space, record->space) || outer.claims.n > 1))
+        return false;
+    for (size_t cursor = 0; blobs_next(&outer.claims, &cursor, &bytes);)
+        if (!claim_decode(bytes, &claim) ||
+            (has_report && !key_eq(&claim.key, &carried.report.actor)))
+            return false;
+    if (has_report)
+        carried.id = report_id(outer.report);
+    *ret_carried = carried;
     return true;
 }

@@ -27,6 +27,11 @@ static inline bool report_op_is_amount(uint64_t op)
     return op == REPORT_ADD || op == REPORT_SUBTRACT;
 }
 
+static inline bool report_has_request_id(const struct wire_signed_report *report)
+{
+    return report->writer % 2 == 0;
+}
+
 const char *report_right(uint64_t op);
 /* These return what is wrong, or NULL. report_decode checks every item, but not the signature. */
 const char *report_item_flaw(const struct wire_reported *item);
@@ -43,12 +48,30 @@ void report_statement(const struct hash *chain, const struct hash *id,
 bool report_verify(const struct hash *chain, const struct hash *id,
                    const struct wire_signed_report *report);
 
-/* A report in a feed. */
+/* What the items of a report do. */
+struct report_summary {
+    bool removes, subtracts, has_once;
+    struct span first_id, last_id; /* in the order of bytes */
+};
+/* As report_decode. */
+const char *report_summarise(struct span bytes, struct wire_signed_report *ret_report,
+                             struct report_summary *ret_summary);
+
+/* A report in a feed. It has no items if the record only endorses claims. */
 struct carried {
     struct wire_signed_report report;
+    struct report_summary summary;
     struct hash id;
     struct span seen;
+    struct blobs claims; /* author_claim records; none before the rules 5 */
 };
+
+/* A merge under the rules 4 ignores such a record, as released nodes do. */
+static inline bool carried_needs_rules_5(const struct carried *carried)
+{
+    return carried->claims.n > 0 || carried->summary.subtracts;
+}
+
 /* False: no honest node writes such a record. Does not check the signature. */
 bool carried_decode(const struct wire_feed_record *record, struct carried *ret_carried);
 

@@ -83,6 +83,13 @@ static void move_to_loop(struct tail *tail, struct to_loop *message)
     case TO_LOOP_REPLY:
         move_span(tail, &message->reply.body);
         break;
+    case TO_LOOP_ADMITTED:
+        move_span(tail, &message->admitted.claim);
+        break;
+    case TO_LOOP_ENDORSE:
+        move_span(tail, &message->endorse.space);
+        move_span(tail, &message->endorse.claim);
+        break;
     case TO_LOOP_STATUS:
         message->status.figures =
             move(tail, message->status.figures, sizeof(*message->status.figures));
@@ -98,7 +105,6 @@ static void move_to_loop(struct tail *tail, struct to_loop *message)
     case TO_LOOP_HURRY:
     case TO_LOOP_GAP:
     case TO_LOOP_STRIKE:
-    case TO_LOOP_ADMITTED:
     case TO_LOOP_FREED:
         break;
     }
@@ -115,4 +121,15 @@ struct to_loop *to_loop_copy(const struct to_loop *message)
     *copy = moved;
     copy->next = NULL;
     return copy;
+}
+
+bool client_request_decode(struct span frame, struct wire_observe_relay *ret_relay,
+                           struct blobs *ret_payers)
+{
+    struct wire_claimed_relay claimed;
+
+    if (wire_decode_as(WIRE_claimed_relay, frame, &claimed) != WIRE_OK)
+        claimed = (struct wire_claimed_relay){.relay = frame};
+    *ret_payers = claimed.payers;
+    return wire_decode_as(WIRE_observe_relay, claimed.relay, ret_relay) == WIRE_OK;
 }

@@ -12,9 +12,10 @@
 
 struct worker_config {
     struct hash chain;
-    uint32_t n, self; /* `self` may be above the others */
-    uint64_t rules;   /* the version in force */
-    bool has_anchors; /* the rules allow them */
+    char name[ID_BYTES_MAX + 1]; /* of this node */
+    uint32_t n, self;            /* `self` may be above the others */
+    uint64_t rules;              /* the version in force */
+    bool has_anchors;            /* the rules allow them */
     uint8_t validators[8 * VALIDATORS_MAX], founders[8 * VALIDATORS_MAX]; /* marks */
     uint32_t n_founders;
     struct key signers[VALIDATORS_MAX];
@@ -75,9 +76,12 @@ struct to_worker {
         struct span consensus;
         struct client_request {
             uint64_t ticket;
-            struct span frame; /* an observe_relay */
+            struct span frame; /* for client_request_decode */
         } request;
-        struct reservation written;
+        struct written_report {
+            struct reservation reservation;
+            bool lacked_room; /* in the share of history */
+        } written;
         bool is_imported; /* otherwise the chunks have to be sent again */
     };
     struct to_worker *next; /* in a queue of copies */
@@ -95,6 +99,7 @@ enum to_loop_kind {
     TO_LOOP_CONFLICT, /* a new one, to be counted */
     TO_LOOP_REPLY,    /* ends a client's request */
     TO_LOOP_ADMITTED, /* a client's report may be written */
+    TO_LOOP_ENDORSE,  /* a claim is to be written */
     TO_LOOP_STATUS,
     TO_LOOP_FLOOR,  /* a feed's history up to a head is about to be dropped */
     TO_LOOP_FREED,  /* some of that history has been dropped */
@@ -123,8 +128,12 @@ struct to_loop {
         struct admitted_report {
             uint64_t ticket;
             struct reservation reservation;
-            uint64_t n_late; /* of its author's earlier observations */
+            uint64_t n_late;   /* of its author's earlier observations */
+            struct span claim; /* empty before the rules 5, and without a key */
         } admitted;
+        struct {
+            struct span space, claim;
+        } endorse;
         struct {
             const struct worker_status *figures;
             struct span json;
@@ -142,6 +151,10 @@ struct to_loop {
     };
     struct to_loop *next; /* in a queue of copies */
 };
+
+/* An observe_relay, alone or in a claimed_relay. */
+bool client_request_decode(struct span frame, struct wire_observe_relay *ret_relay,
+                           struct blobs *ret_payers);
 
 /* A copy is one allocation, which the caller frees. */
 struct to_worker *to_worker_copy(const struct to_worker *message);

@@ -204,7 +204,7 @@ void local_api_take(struct local_api *api, struct span from, struct span frame)
     } else if (message.id == WIRE_observe_get) {
         asker.request = message.observe_get.request;
         get(api, &asker, &message.observe_get);
-    } else if (message.id == WIRE_observe_relay) {
+    } else if (message.id == WIRE_observe_relay || message.id == WIRE_claimed_relay) {
         relayed_take(api->relayed, &asker, frame);
     } else {
         LOG_WARN("admin_unexpected_message", F_STR("message", wire_name(message.id)));

@@ -9,10 +9,16 @@
 #include "common/pure/base/must.h"
 #include "common/pure/observe/report.h"
 
+/* Of an endorsement, for which nobody waits. */
+#define NO_TICKET RELAYED_MAX
+/* About what a record has beside its report. */
+#define RECORD_BYTES 256u
+
 struct relayed_request {
     struct asker asker; /* without a route: `request` is a ticket of admin.h */
     struct wire_observe_relay message;
-    struct admitted_report admitted;
+    struct reservation reservation;
+    uint64_t n_late;
     size_t size;
     uint8_t frame[];
 };
@@ -87,7 +93,10 @@ void relayed_take(struct relayed *relayed, const struct asker *asker, struct spa
     request->asker = *asker;
     request->size = frame.size;
     frame.data = memcpy(request->frame, frame.data, frame.size);
-    MUST(wire_decode_as(WIRE_observe_relay, frame, &request->message) == WIRE_OK);
+    if (!client_request_decode(frame, &request->message, &(struct blobs){.n = 0})) {
+        free(request);
+        return;
+    }
     const uint32_t ticket = find_room(relayed, request, &is_repeat);
     if (request->message.report.size > 0 && !feed_roster_has_reports(relayed->roster)) {
         refuse(relayed, request, APM_ERR_REJECTED, REPORT_RULES_TEXT);
@@ -125,16 +134,21 @@ void relayed_settle(void *context, uint64_t ticket, enum apm_err err,
                     const struct wire_observe_put_reply *reply)
 {
     struct relayed *relayed = context;
+
+    if (ticket == NO_TICKET)
+        return;
     const struct relayed_request *request = relayed->requests[ticket];
     char *text =
         err == APM_OK
             ? mem_printf("{\"feed\":\"%s\",\"seq\":%" PRIu64 ",\"late\":%" PRIu64 "}",
-                         hash_to_text(&reply->feed).text, reply->seq, request->admitted.n_late)
+                         hash_to_text(&reply->feed).text, reply->seq, request->n_late)
             : mem_printf("%.*s", (int)reply->detail.size, (const char *)reply->detail.data);
 
     channel_to_worker(
         relayed->channel,
-        &(struct to_worker){.kind = TO_WORKER_WRITTEN, .written = request->admitted.reservation});
+        &(struct to_worker){
+            .kind = TO_WORKER_WRITTEN,
+            .written = {request->reservation, err == APM_ERR_BUSY || err == APM_ERR_REJECTED}});
     if (err == APM_OK)
         answer(relayed, request, err, log_text(text));
     else
@@ -143,9 +157,16 @@ void relayed_settle(void *context, uint64_t ticket, enum apm_err err,
     end(relayed, ticket);
 }
 
+static uint64_t own_history(const struct relayed *relayed)
+{
+    return feeds_share_used(relayed->feeds,
+                            log_text(feed_roster_name_of(relayed->roster, relayed->roster->self)),
+                            SHARE_TELEMETRY);
+}
+
 void relayed_forgive(struct relayed *relayed, const struct feed *feed, uint64_t bytes)
 {
-    const uint64_t used = shares_used(relayed->shares, relayed->roster->self, SHARE_TELEMETRY);
+    const uint64_t used = own_history(relayed);
     const double left = bytes < used ? 1 - (double)bytes / (double)used : 0;
 
     if (strcmp(feed->author, feed_roster_name_of(relayed->roster, relayed->roster->self)) != 0)
@@ -154,17 +175,18 @@ void relayed_forgive(struct relayed *relayed, const struct feed *feed, uint64_t 
         relayed->written[i] = (uint64_t)((double)relayed->written[i] * left);
 }
 
-/* The last quarter of this node's share is for tenants that have taken less than is left. */
-static bool charge_tenant(struct relayed *relayed, const struct wire_observe_relay *message,
-                          const struct wire_signed_report *report)
+/* The worker has made the same check for the merged state (requests/room.h). */
+static bool charge_tenant(struct relayed *relayed, const struct wire_observe_relay *message)
 {
-    const uint64_t max = conf_bytes(relayed->env->conf, SETTING_author_share),
-                   used = shares_used(relayed->shares, relayed->roster->self, SHARE_TELEMETRY);
+    const uint64_t room = feed_room(message->report.size + RECORD_BYTES, 1);
     uint64_t *written = &relayed->written[message->tenant % RELAYED_TENANTS];
+    const uint64_t used = own_history(relayed) + relayed->writer->reserved[SHARE_TELEMETRY];
 
-    if (message->tenant != 0 && used > max - max / 4 && used + *written > max)
+    if (message->tenant != 0 &&
+        !feed_share_admits(conf_bytes(relayed->env->conf, SETTING_author_share), used + room,
+                           *written))
         return false;
-    *written += feed_room(message->report.size, report->items.n);
+    *written += room;
     return true;
 }
 
@@ -198,30 +220,44 @@ static bool only_removes(const struct wire_signed_report *report)
     return true;
 }
 
+static void write_record(struct relayed *relayed, const struct asker *asker, struct span space,
+                         struct span claim, struct span report)
+{
+    uint8_t bytes[2 * sizeof(uint64_t) * VALIDATORS_MAX];
+    const struct span seen = list_seen(relayed, space, bytes);
+    const struct span payload =
+        claim.size > 0 ? data_peers_encode(relayed->peers, WIRE_attested_report,
+                                           &(struct wire_attested_report){
+                                               seen, {.n = 1, .items = &claim}, report})
+                       : data_peers_encode(relayed->peers, WIRE_carried_report,
+                                           &(struct wire_carried_report){seen, report});
+
+    observation_writer_take(relayed->writer, asker,
+                            &(struct wire_observe_put){.space = space,
+                                                       .kind = log_text(FEED_KIND_REPORT),
+                                                       .payload = payload});
+}
+
+void relayed_endorse(struct relayed *relayed, struct span space, struct span claim)
+{
+    if (feed_share_of(space) == SHARE_TELEMETRY)
+        write_record(relayed, &(struct asker){.request = NO_TICKET, .is_relayed = true}, space,
+                     claim, span_of(NULL, 0));
+}
+
 void relayed_write(struct relayed *relayed, const struct admitted_report *admitted)
 {
     struct relayed_request *request = relayed->requests[admitted->ticket];
-    uint8_t seen[2 * sizeof(uint64_t) * VALIDATORS_MAX];
     struct wire_signed_report report;
 
-    request->admitted = *admitted;
+    request->reservation = admitted->reservation;
+    request->n_late = admitted->n_late;
     MUST(wire_decode_as(WIRE_signed_report, request->message.report, &report) == WIRE_OK);
     const struct asker asker = {
         .request = admitted->ticket, .is_relayed = true, .makes_room = only_removes(&report)};
-    if (!asker.makes_room && !charge_tenant(relayed, &request->message, &report)) {
+    if (charge_tenant(relayed, &request->message))
+        write_record(relayed, &asker, report.space, admitted->claim, request->message.report);
+    else
         relayed_settle(relayed, admitted->ticket, APM_ERR_BUSY,
-                       &(struct wire_observe_put_reply){
-                           .detail = log_text(
-                               "this tenant has filled most of the node's share for observations: "
-                               "wait for an anchor, remove values, or raise author_share")});
-        return;
-    }
-    const struct wire_carried_report carried = {list_seen(relayed, report.space, seen),
-                                                request->message.report};
-    observation_writer_take(
-        relayed->writer, &asker,
-        &(struct wire_observe_put){
-            .space = report.space,
-            .kind = log_text(FEED_KIND_REPORT),
-            .payload = data_peers_encode(relayed->peers, WIRE_carried_report, &carried)});
+                       &(struct wire_observe_put_reply){.detail = log_text(FEED_SHARE_TAKEN_TEXT)});
 }

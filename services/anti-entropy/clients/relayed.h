@@ -20,12 +20,11 @@ struct relayed {
     struct data_peers *peers;
     struct channel *channel;
     const struct feeds *feeds;
-    const struct shares *shares;
     struct observation_writer *writer;
 
     struct relayed_request *requests[RELAYED_MAX]; /* by ticket */
     uint32_t n_used;                               /* tickets from here on are free */
-    uint64_t written[RELAYED_TENANTS]; /* by tenant: about how much of this node's share it takes */
+    uint64_t written[RELAYED_TENANTS]; /* by tenant: about how much of this node's history it has */
 };
 
 void relayed_take(struct relayed *relayed, const struct asker *asker, struct span frame);
@@ -33,6 +32,7 @@ void relayed_take(struct relayed *relayed, const struct asker *asker, struct spa
 void relayed_query(struct relayed *relayed, uint64_t ticket, struct span args);
 void relayed_reply(struct relayed *relayed, const struct client_reply *reply);
 void relayed_write(struct relayed *relayed, const struct admitted_report *admitted);
+void relayed_endorse(struct relayed *relayed, struct span space, struct span claim);
 /* The writer's `settled`, whose context is the struct relayed. */
 void relayed_settle(void *context, uint64_t ticket, enum apm_err err,
                     const struct wire_observe_put_reply *reply);

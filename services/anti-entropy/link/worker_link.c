@@ -55,6 +55,8 @@ static void tell_config(struct worker_link *link)
     struct worker_config *config = mem_new(1, sizeof(*config));
 
     config->chain = genesis->chain;
+    (void)snprintf(config->name, sizeof(config->name), "%s",
+                   feed_roster_name_of(link->roster, link->roster->self));
     config->self = link->roster->self;
     config->rules = members->set.rules;
     config->has_anchors = feed_roster_has_reports(link->roster);
@@ -213,6 +215,9 @@ static void take(struct worker_link *link, const struct to_loop *message)
         break;
     case TO_LOOP_ADMITTED:
         relayed_write(link->relayed, &message->admitted);
+        break;
+    case TO_LOOP_ENDORSE:
+        relayed_endorse(link->relayed, message->endorse.space, message->endorse.claim);
         break;
     case TO_LOOP_STATUS:
         take_status(link, message->status.figures, message->status.json);

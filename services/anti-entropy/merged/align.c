@@ -93,7 +93,7 @@ void align_feeds(struct merged_state *state)
     const uint64_t now_ms = merged_now_ms(state);
     uint32_t n_kept = 0;
 
-    if (now_ms < state->align_ms)
+    if (now_ms < state->align_ms || state->is_adopting)
         return;
     state->align_ms = now_ms + ALIGN_MS;
     for (uint32_t i = 0; i < state->n_feeds; i++) {

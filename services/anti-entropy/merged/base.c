@@ -7,10 +7,15 @@
 #include "common/pure/base/must.h"
 #include "services/anti-entropy/merged/align.h"
 #include "services/anti-entropy/merged/live.h"
+#include "common/pure/observe/merge_upkeep.h"
 
 #define SCRUB_MS 3600000u
 #define SCRUB_FIRST_MS 3000u
 #define BUCKETS_AT_ONCE 32u
+#define LEAVES_AT_ONCE 2000u
+#define ADOPTED_ROWS_AT_ONCE 1000u
+#define SMALL_ENTRY_BYTES 200u
+#define EXPIRY_SAMPLE 256u
 
 /* ---- the manifest ---- */
 
@@ -35,7 +40,8 @@ static void set_empty(struct merged_state *state)
     free(roots);
 }
 
-static void read_feeds(struct merged_state *state)
+/* With `was_computed`, the records here have led to this manifest, so what matched still does. */
+static void read_feeds(struct merged_state *state, bool was_computed)
 {
     struct anchored anchored;
     struct span bytes;
@@ -44,7 +50,8 @@ static void read_feeds(struct merged_state *state)
         struct merged_feed *feed = state->feeds[i];
         feed->anchored = span_of(NULL, 0);
         feed->anchored_size = feed->flags = 0;
-        feed->is_matched = feed->is_aligned = feed->is_retired = false;
+        feed->is_matched &= was_computed;
+        feed->is_aligned = feed->is_retired = false;
     }
     for (size_t cursor = 0; blobs_next(&state->base.is.feeds, &cursor, &bytes);) {
         MUST(anchored_decode(bytes, &anchored));
@@ -54,9 +61,39 @@ static void read_feeds(struct merged_state *state)
         feed->anchored = bytes;
         feed->anchored_size = anchored.edge.tree.n;
         feed->flags = anchored.flags;
+        feed->is_matched &= feed->size >= feed->anchored_size;
     }
     state->adopted_ms = state->progress_ms = merged_now_ms(state);
     state->align_ms = 0;
+}
+
+struct expiry_sample {
+    uint64_t lowest_ms;
+    uint32_t n;
+};
+
+static bool sample_expiry(void *context, const struct table_row *row,
+                          const struct wire_state_entry *entry)
+{
+    struct expiry_sample *sample = context;
+    const uint64_t expiry_ms = merge_expiry_ms(row->key, entry);
+
+    sample->lowest_ms = expiry_ms < sample->lowest_ms ? expiry_ms : sample->lowest_ms;
+    return ++sample->n < EXPIRY_SAMPLE;
+}
+
+/* A sample can miss the oldest entry, which only makes that one stay a little longer. */
+static void find_expiry(struct merged_state *state)
+{
+    static const uint8_t ranges[] = {RANGE_KEPT, RANGE_LATE, RANGE_TOMBSTONE, RANGE_WAITING};
+    struct cache base = {.tables = state->tables, .layer = LAYER_BASE};
+    struct expiry_sample sample = {UINT64_MAX, 0};
+
+    for (size_t i = 0; state->base.is.number > 0 && i < N_ELEMENTS(ranges); i++, sample.n = 0) {
+        const uint8_t end = (uint8_t)(ranges[i] + 1);
+        cache_scan(&base, span_of(&ranges[i], 1), span_of(&end, 1), sample_expiry, &sample);
+    }
+    state->expiry_ms = sample.lowest_ms;
 }
 
 void base_load(struct merged_state *state)
@@ -66,7 +103,8 @@ void base_load(struct merged_state *state)
     if (rows.n == 0 || !manifest_set(&state->base, rows.at[0].bytes))
         set_empty(state);
     table_rows_release(&rows);
-    read_feeds(state);
+    read_feeds(state, false);
+    find_expiry(state);
     state->scrub_ms = merged_now_ms(state) + SCRUB_FIRST_MS;
 }
 
@@ -92,32 +130,81 @@ static bool retires_more(const struct merged_state *state, const struct manifest
     return false;
 }
 
-void base_adopt(struct merged_state *state, const struct manifest *next, bool is_fetched)
+/* Watchers are spared a new list if the live state has shown all that the anchor adds. */
+static bool merge_up_to(struct merged_state *state, const struct manifest *next)
 {
-    bool is_as_shown = !is_fetched && state->n_drafted_late == 0 && !state->finals.overflow &&
-                       live_merge(state, MERGED_LACK_MS);
+    const uint64_t until_ms = merged_now_ms(state) + MERGED_LACK_MS;
+    struct anchored anchored;
 
-    if (is_fetched && retires_more(state, next))
-        merged_emit(state, (struct to_loop){.kind = TO_LOOP_GAP});
-    tables_adopt(state->tables, next->is.number, buf_span(&next->bytes));
+    state->merge_ms = 1;
+    for (size_t cursor = 0; anchored_next(&next->is.feeds, &cursor, &anchored);) {
+        const struct merged_feed *feed;
+        while ((feed = merged_find(state, &anchored.id)) != NULL &&
+               feed->merged < anchored.edge.tree.n) {
+            if (!live_step(state) || merged_now_ms(state) > until_ms)
+                return false;
+            state->host.pause(state->host.context);
+        }
+    }
+    return true;
+}
+
+static void move_buckets(struct merged_state *state, uint64_t n_rows)
+{
+    const uint32_t step = (uint32_t)(ENTRY_BUCKETS / (1 + n_rows / ADOPTED_ROWS_AT_ONCE)) + 1;
+
+    for (uint32_t from = 0; from < ENTRY_BUCKETS; from += step) {
+        if (from > 0)
+            state->host.pause(state->host.context);
+        tables_adopt_buckets(state->tables, from, from + step);
+    }
     tables_commit(state->tables);
-    if (!tables_are_good(state->tables))
-        return;
-    MUST(manifest_set(&state->base, buf_span(&next->bytes)));
-    read_feeds(state);
+    state->is_adopting = false;
+}
+
+static void renew_live(struct merged_state *state, bool keeps_feeds, bool is_as_shown)
+{
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         struct merged_feed *feed = state->feeds[i];
         feed->told = feed->merged;
-        is_as_shown &= (feed->flags & ANCHORED_CLOSED) == 0 || feed->merged == feed->anchored_size;
+        is_as_shown &= (feed->flags & ANCHORED_CLOSED) == 0 || feed->read == feed->anchored_size;
     }
-    live_load(state);
-    state->drafted_content = (struct hash){{0}};
-    state->n_adopted++;
-    state->is_short_of_room = false;
+    live_load(state, keeps_feeds);
     if (is_as_shown)
         tell_finals(state);
     else
         state->host.changed(state->host.context, span_of(NULL, 0));
+}
+
+/* Clients are served from the new state while its rows move, unless the feeds have to be compared
+ * with it first. That may make the exchange drop records, so it waits until the state is durable.
+ */
+void base_adopt(struct merged_state *state, const struct manifest *next, bool is_fetched)
+{
+    const bool is_as_shown = !is_fetched && state->n_drafted_late == 0 && !state->finals.overflow &&
+                             merge_up_to(state, next);
+    const bool keeps_feeds = !is_fetched && !retires_more(state, next);
+
+    if (is_fetched && retires_more(state, next))
+        merged_emit(state, (struct to_loop){.kind = TO_LOOP_GAP});
+    tables_adopt(state->tables, next->is.number, buf_span(&next->bytes));
+    if (!tables_are_good(state->tables))
+        return;
+    state->is_adopting = state->is_changing = true;
+    MUST(manifest_set(&state->base, buf_span(&next->bytes)));
+    read_feeds(state, keeps_feeds);
+    if (keeps_feeds)
+        renew_live(state, true, is_as_shown);
+    move_buckets(state, is_fetched ? mark_at(next->is.sizes, 0) / SMALL_ENTRY_BYTES * ENTRY_BUCKETS
+                                   : state->draft.n_rows);
+    if (!keeps_feeds)
+        renew_live(state, false, is_as_shown);
+    find_expiry(state);
+    if (!tables_are_good(state->tables))
+        return;
+    state->drafted_content = (struct hash){{0}};
+    state->n_adopted++;
+    state->is_short_of_room = false;
     LOG_INFO("observations_anchored", F_U64("anchor", next->is.number),
              F_STR("state", is_fetched ? "fetched" : "computed"));
     if (!is_fetched && state->n_drafted_late > 0)
@@ -131,9 +218,9 @@ void base_adopt(struct merged_state *state, const struct manifest *next, bool is
 void base_hash(struct merged_state *state, enum layer layer, const bool *chosen, struct hash *roots,
                uint8_t *sizes)
 {
-    for (uint32_t next = 0; next < ENTRY_BUCKETS;) {
+    for (uint32_t next = 0, n_max = 4; next < ENTRY_BUCKETS;) {
         uint32_t buckets[BUCKETS_AT_ONCE], n = 0, at = 0;
-        for (; next < ENTRY_BUCKETS && n < BUCKETS_AT_ONCE; next++)
+        for (; next < ENTRY_BUCKETS && n < n_max; next++)
             if (chosen[next])
                 buckets[n++] = next;
         struct table_rows rows = tables_leaves(state->tables, layer, buckets, n);
@@ -148,6 +235,8 @@ void base_hash(struct merged_state *state, enum layer layer, const bool *chosen,
             roots[buckets[i]] = merkle_frontier_root(&tree);
             mark_put(sizes, buckets[i], size);
         }
+        n_max = 1 + n * LEAVES_AT_ONCE / (rows.n + 1);
+        n_max = n_max < BUCKETS_AT_ONCE ? n_max : BUCKETS_AT_ONCE;
         table_rows_release(&rows);
         state->host.pause(state->host.context);
     }
@@ -187,6 +276,8 @@ void base_scrub(struct merged_state *state, bool has_ledger_anchor)
         state->damaged[i] |= live->damaged_base[i];
         is_base_damaged |= state->damaged[i];
     }
-    if (!is_base_damaged)
-        live_rebuild(state);
+    if (is_base_damaged)
+        return;
+    LOG_WARN("observed_state_damaged", F_STR("meaning", "it is merged again from the records"));
+    live_rebuild(state);
 }

@@ -9,10 +9,14 @@
 #define CHAINS 16384u
 #define CACHED_BYTES_MAX (2u * MIB)
 #define BATCH_ROWS 1024u
+#define DIRTY_ROWS_MAX 500u
+#define SEARCH_PAGES_MAX 3
 
 struct cache_cell {
     struct cache_cell *next, *next_dirty, *next_expected;
-    bool is_dirty, is_told, is_in_layer;
+    bool is_dirty, is_in_layer;
+    uint64_t hash;
+    uint64_t told_until_slice;
     uint8_t *bytes;
     size_t size; /* 0: there is no such entry */
     size_t key_size;
@@ -35,24 +39,30 @@ static struct span key_of(const struct cache_cell *cell)
     return span_of(cell->key, cell->key_size);
 }
 
+static struct prefix_index *index_of(struct cache *cache)
+{
+    if (cache->index == NULL) {
+        cache->index = mem_new(1, sizeof(*cache->index));
+        cache->chains = mem_new(CHAINS, sizeof(struct cache_cell *));
+        randombytes_buf(cache->index->seed, sizeof(cache->index->seed));
+        buf_init(&cache->replaced, SIZE_MAX / 8);
+    }
+    return cache->index;
+}
+
 /* A new cell waits to be read. */
 static struct cache_cell *find_in_chain(struct cache *cache, struct span key)
 {
     uint64_t hash = 0;
 
-    if (cache->chains == NULL) {
-        cache->chains = mem_new(CHAINS, sizeof(struct cache_cell *));
-        randombytes_buf(cache->seed, sizeof(cache->seed));
-        buf_init(&cache->replaced, SIZE_MAX / 8);
-    }
-    (void)crypto_shorthash((uint8_t *)&hash, key.data, key.size, cache->seed);
+    (void)crypto_shorthash((uint8_t *)&hash, key.data, key.size, index_of(cache)->seed);
     struct cache_cell **chain = &cache->chains[hash % CHAINS];
     for (struct cache_cell *cell = *chain; cell != NULL; cell = cell->next)
-        if (span_eq(key_of(cell), key))
+        if (cell->hash == hash && span_eq(key_of(cell), key))
             return cell;
-    struct cache_cell *cell = mem_new(1, sizeof(*cell) + key.size);
-    *cell =
-        (struct cache_cell){.next = *chain, .next_expected = cache->expected, .key_size = key.size};
+    struct cache_cell *cell = mem_resize(NULL, sizeof(*cell) + key.size);
+    *cell = (struct cache_cell){
+        .next = *chain, .next_expected = cache->expected, .hash = hash, .key_size = key.size};
     memcpy(cell->key, key.data, key.size);
     cache->n_bytes += sizeof(*cell) + key.size;
     return *chain = cache->expected = cell;
@@ -73,7 +83,7 @@ static bool is_intact(struct cache *cache, const struct table_row *row)
     if (hash_eq(&leaf, &row->leaf))
         return true;
     cache->is_damaged = true;
-    if (row->number == LAYER_BASE)
+    if (row->number != cache->layer || cache->layer == LAYER_BASE)
         cache->damaged_base[row->bucket % ENTRY_BUCKETS] = true;
     return false;
 }
@@ -88,12 +98,30 @@ static void fill(struct cache *cache, struct cache_cell *cell, const struct tabl
     cache->n_bytes += cell->size;
 }
 
+/* The row will probably be changed, and need not be read a second time for that. No cell may be
+ * waiting to be read. */
+static struct cache_cell *keep_row(struct cache *cache, const struct table_row *row)
+{
+    struct cache_cell *cell = find(cache, row->key);
+
+    if (cell == cache->expected) {
+        cache->expected = cell->next_expected;
+        fill(cache, cell, row);
+    }
+    return cell;
+}
+
+static void read_ahead(struct cache *cache)
+{
+    if (cache->read_ahead != NULL)
+        cache->read_ahead(cache->reader);
+    cache->read_ahead = NULL;
+}
+
 static void read_expected(struct cache *cache)
 {
-    if (cache->expected != NULL && cache->read_ahead != NULL) {
-        cache->read_ahead(cache->reader);
-        cache->read_ahead = NULL;
-    }
+    if (cache->expected != NULL)
+        read_ahead(cache);
     while (cache->expected != NULL) {
         UNCLEARED struct span keys[BATCH_ROWS];
         uint32_t n = 0;
@@ -112,13 +140,38 @@ static void expect(void *cache, struct span key)
     (void)find(cache, key);
 }
 
+static bool decode(const struct cache_cell *cell, struct wire_state_entry *ret_entry)
+{
+    return cell->size > 0 &&
+           wire_decode_as(WIRE_state_entry, span_of(cell->bytes, cell->size), ret_entry) == WIRE_OK;
+}
+
 bool cache_get(void *cache, struct span key, struct wire_state_entry *ret_entry)
 {
     const struct cache_cell *cell = find(cache, key);
 
     read_expected(cache);
-    return cell->size > 0 &&
-           wire_decode_as(WIRE_state_entry, span_of(cell->bytes, cell->size), ret_entry) == WIRE_OK;
+    return decode(cell, ret_entry);
+}
+
+static void note_in(const struct cache *cache, struct indexed_prefix *prefix,
+                    const struct cache_cell *cell)
+{
+    struct wire_state_entry entry;
+
+    if (decode(cell, &entry))
+        due_tree_set(&prefix->keys, key_of(cell),
+                     merge_due_stamp(cache->is_lawful, key_of(cell), &entry), cell->hash);
+    else
+        due_tree_remove(&prefix->keys, key_of(cell));
+}
+
+static void note_in_index(struct cache *cache, const struct cache_cell *cell)
+{
+    struct indexed_prefix *holders[3];
+
+    for (size_t i = prefix_index_holders(cache->index, key_of(cell), holders); i-- > 0;)
+        note_in(cache, holders[i], cell);
 }
 
 void cache_put(void *cache, struct span key, const struct wire_state_entry *entry)
@@ -133,31 +186,50 @@ void cache_put(void *cache, struct span key, const struct wire_state_entry *entr
     cell->bytes = entry != NULL ? mem_resize(NULL, max) : NULL;
     cell->size = entry != NULL ? wire_encode(WIRE_state_entry, entry, cell->bytes, max) : 0;
     self->n_bytes += cell->size;
+    note_in_index(self, cell);
     if (!cell->is_dirty) {
+        self->n_dirty++;
         cell->is_dirty = true;
         cell->next_dirty = self->dirty;
         self->dirty = cell;
     }
-    if (key.data[0] == RANGE_VALUE && !cell->is_told && !self->is_quiet) {
-        cell->is_told = true;
+    if (key.data[0] == RANGE_VALUE && cell->told_until_slice <= self->index->slice &&
+        !self->is_quiet) {
+        cell->told_until_slice = self->index->slice + 1;
         self->changed(self->context, key);
     }
 }
 
+static void count_new_rows(struct cache *cache)
+{
+    static const uint8_t census[] = {RANGE_POSITION};
+    const uint64_t n_before = cache->n_rows;
+
+    for (const struct cache_cell *cell = cache->dirty; cell != NULL; cell = cell->next_dirty)
+        cache->n_rows += !cell->is_in_layer;
+    if (cache->layer == LAYER_LIVE && cache->n_rows != n_before)
+        cache_put(cache, span_of(census, 1), &(struct wire_state_entry){.count = cache->n_rows});
+}
+
 void cache_flush(struct cache *cache)
 {
+    count_new_rows(cache);
+    cache->n_dirty = 0;
     while (cache->dirty != NULL) {
         UNCLEARED struct table_row rows[BATCH_ROWS];
         uint32_t n = 0;
         for (; cache->dirty != NULL && n < BATCH_ROWS; cache->dirty = cache->dirty->next_dirty) {
             struct cache_cell *cell = cache->dirty;
             const struct span bytes = span_of(cell->bytes, cell->size);
-            rows[n] = (struct table_row){key_of(cell), bytes, entry_leaf(key_of(cell), bytes),
-                                         cache->layer, entry_bucket(key_of(cell))};
+            rows[n] = (struct table_row){key_of(cell),
+                                         bytes,
+                                         entry_leaf(key_of(cell), bytes),
+                                         cache->layer,
+                                         entry_bucket(key_of(cell)),
+                                         0};
             cache->touched[rows[n++].bucket] = true;
-            cache->n_rows += !cell->is_in_layer;
             cell->is_in_layer = true;
-            cell->is_dirty = cell->is_told = false;
+            cell->is_dirty = false;
         }
         tables_put(cache->tables, cache->layer, rows, n);
     }
@@ -170,11 +242,9 @@ static void free_replaced(struct cache *cache)
     buf_clear(&cache->replaced);
 }
 
-void cache_forget(struct cache *cache)
+static void free_cells(struct cache *cache)
 {
-    free_replaced(cache);
-    buf_release(&cache->replaced);
-    for (uint32_t i = 0; cache->chains != NULL && i < CHAINS; i++) {
+    for (uint32_t i = 0; i < CHAINS; i++) {
         while (cache->chains[i] != NULL) {
             struct cache_cell *cell = cache->chains[i];
             cache->chains[i] = cell->next;
@@ -182,74 +252,213 @@ void cache_forget(struct cache *cache)
             free(cell);
         }
     }
-    free((void *)cache->chains);
-    cache->chains = NULL;
     cache->dirty = cache->expected = cache->last_found = NULL;
-    cache->n_bytes = 0;
+    cache->n_bytes = cache->n_dirty = 0;
 }
 
-void cache_trim(struct cache *cache)
+void cache_forget(struct cache *cache)
+{
+    if (cache->index == NULL)
+        return;
+    free_replaced(cache);
+    buf_release(&cache->replaced);
+    free_cells(cache);
+    free((void *)cache->chains);
+    prefix_index_release(cache->index);
+    free(cache->index);
+    cache->index = NULL;
+}
+
+static void bound_memory(struct cache *cache)
 {
     free_replaced(cache);
     if (cache->n_bytes < CACHED_BYTES_MAX)
         return;
     cache_flush(cache);
-    cache_forget(cache);
+    free_cells(cache);
+}
+
+void cache_trim(struct cache *cache)
+{
+    prefix_index_end_slice(index_of(cache));
+    cache->n_search_pages = 0;
+    if (cache->n_dirty >= DIRTY_ROWS_MAX)
+        cache_flush(cache);
+    bound_memory(cache);
+}
+
+/* ---- scans ---- */
+
+/* False if the key is too long to be intact. */
+static bool set_above(struct entry_key *key, struct span last)
+{
+    if (last.size >= ENTRY_KEY_BYTES_MAX)
+        return false;
+    entry_key_set(key, last);
+    entry_key_byte(key, 0);
+    return true;
+}
+
+typedef bool page_visit(struct cache *cache, const struct table_rows *rows, const void *context);
+
+static void scan_pages(struct cache *cache, struct span from, struct span to, page_visit *visit,
+                       const void *context)
+{
+    struct entry_key next;
+
+    entry_key_set(&next, from);
+    for (bool goes_on = true; goes_on;) {
+        cache_flush(cache);
+        struct table_rows rows =
+            tables_scan(cache->tables, cache->layer, entry_key_span(&next), to);
+        goes_on = visit(cache, &rows, context) && rows.has_more &&
+                  set_above(&next, rows.at[rows.n - 1].key);
+        table_rows_release(&rows);
+        if (goes_on && cache->pause != NULL)
+            cache->pause(cache->pauser);
+    }
+}
+
+struct scanner {
+    cache_visit *visit;
+    void *context;
+};
+
+static bool scan_page(struct cache *cache, const struct table_rows *rows, const void *context)
+{
+    const struct scanner *scanner = context;
+    struct wire_state_entry entry;
+
+    for (uint32_t i = 0; i < rows->n; i++)
+        if (is_intact(cache, &rows->at[i]) &&
+            wire_decode_as(WIRE_state_entry, rows->at[i].bytes, &entry) == WIRE_OK &&
+            !scanner->visit(scanner->context, &rows->at[i], &entry))
+            return false;
+    return true;
 }
 
 void cache_scan(struct cache *cache, struct span from, struct span to, cache_visit *visit,
                 void *context)
 {
-    struct entry_key next;
-
-    entry_key_set(&next, from);
-    cache_flush(cache);
-    for (bool goes_on = true; goes_on;) {
-        struct table_rows rows =
-            tables_scan(cache->tables, cache->layer, entry_key_span(&next), to);
-        goes_on = rows.n > 0 && rows.at[rows.n - 1].key.size < ENTRY_KEY_BYTES_MAX;
-        for (uint32_t i = 0; goes_on && i < rows.n; i++) {
-            struct wire_state_entry entry;
-            if (is_intact(cache, &rows.at[i]) &&
-                wire_decode_as(WIRE_state_entry, rows.at[i].bytes, &entry) == WIRE_OK)
-                goes_on = visit(context, &rows.at[i], &entry);
-        }
-        if (goes_on) {
-            entry_key_set(&next, rows.at[rows.n - 1].key);
-            entry_key_byte(&next, 0);
-        }
-        table_rows_release(&rows);
-    }
+    scan_pages(cache, from, to, scan_page, &(struct scanner){visit, context});
 }
 
-struct walker {
-    struct cache *cache;
-    entry_visit *visit;
-    void *visitor;
-};
-
-/* The visit will probably change the entry, which need not be read a second time for that. */
-static bool step(void *context, const struct table_row *row, const struct wire_state_entry *entry)
+static bool walk_page(struct cache *cache, const struct table_rows *rows, const void *context)
 {
-    const struct walker *walker = context;
-    struct cache *cache = walker->cache;
-    struct cache_cell *cell = find(cache, row->key);
+    const struct entry_walk *walk = context;
+    struct wire_state_entry entry;
 
-    if (cell == cache->expected) {
-        cache->expected = cell->next_expected;
-        fill(cache, cell, row);
+    read_expected(cache);
+    for (uint32_t i = 0; i < rows->n; i++)
+        (void)keep_row(cache, &rows->at[i]);
+    for (uint32_t i = 0; i < rows->n; i++)
+        if (decode(find(cache, rows->at[i].key), &entry))
+            walk->plan(walk->context, rows->at[i].key, &entry);
+    read_expected(cache);
+    for (uint32_t i = 0; i < rows->n; i++) {
+        if (!decode(keep_row(cache, &rows->at[i]), &entry))
+            continue;
+        walk->visit(walk->context, rows->at[i].key, &entry);
+        if (entry.file_size > 0)
+            bound_memory(cache);
     }
-    walker->visit(walker->visitor, row->key, entry);
     cache_trim(cache);
     return true;
 }
 
-static void walk(void *cache, struct span from, struct span to, entry_visit *visit, void *visitor)
+static void walk(void *cache, enum entry_range range, const struct entry_walk *visitor)
 {
-    cache_scan(cache, from, to, step, &(struct walker){cache, visit, visitor});
+    const uint8_t bounds[] = {(uint8_t)range, (uint8_t)(range + 1)};
+
+    scan_pages(cache, span_of(bounds, 1), span_of(bounds + 1, 1), walk_page, visitor);
+}
+
+/* ---- searches ---- */
+
+static void expect_search(void *cache, struct span prefix)
+{
+    (void)prefix_index_find(index_of(cache), prefix);
+}
+
+static struct table_prefix unread_part(const struct indexed_prefix *prefix)
+{
+    const struct span bytes = span_of(prefix->bytes, prefix->size);
+
+    return (struct table_prefix){bytes,
+                                 prefix->unread != NULL ? entry_key_span(prefix->unread) : bytes};
+}
+
+/* One page, of the wanted prefix and then of the expected ones. */
+static void read_prefixes(struct cache *cache, struct indexed_prefix *wanted)
+{
+    UNCLEARED struct indexed_prefix *prefixes[BATCH_ROWS];
+    UNCLEARED struct table_prefix parts[BATCH_ROWS];
+    uint32_t n = 1;
+
+    read_ahead(cache);
+    read_expected(cache);
+    for (struct cache_cell *cell = cache->dirty; cache->index->has_new && cell != NULL;
+         cell = cell->next_dirty)
+        if (cell->size > 0)
+            note_in_index(cache, cell);
+    cache->index->has_new = false;
+    prefixes[0] = wanted;
+    for (struct indexed_prefix *at = cache->index->expected; at != NULL && n < BATCH_ROWS;
+         at = at->next_expected)
+        if (at != wanted && !at->is_complete && at->unread == NULL)
+            prefixes[n++] = at;
+    for (uint32_t i = 0; i < n; i++)
+        parts[i] = unread_part(prefixes[i]);
+    struct table_rows rows = tables_scan_prefixes(cache->tables, cache->layer, parts, n);
+    for (uint32_t i = 0; i < rows.n; i++) {
+        prefixes[rows.at[i].prefix]->n_rows_read++;
+        note_in(cache, prefixes[rows.at[i].prefix], keep_row(cache, &rows.at[i]));
+    }
+    if (rows.has_more) {
+        n = rows.at[rows.n - 1].prefix;
+        prefixes[n]->unread = mem_resize(prefixes[n]->unread, sizeof(struct entry_key));
+        prefixes[n]->is_complete = !set_above(prefixes[n]->unread, rows.at[rows.n - 1].key);
+    }
+    while (n > 0)
+        prefixes[--n]->is_complete = true;
+    table_rows_release(&rows);
+}
+
+/* The index outlasts the cells, so the rows that a sweep finds may have to be read again. */
+static void expect_found(struct cache *cache, const struct indexed_prefix *prefix,
+                         struct span found, uint64_t stamp)
+{
+    const struct cache_cell *cell = find(cache, found);
+
+    for (uint32_t n = 1; cell == cache->expected && n < BATCH_ROWS / 16 &&
+                         (found = due_tree_next(prefix->keys, found, stamp)).size > 0;
+         n++)
+        cell = find(cache, found);
+}
+
+static enum entry_search search(void *context, struct span bytes, uint64_t stamp,
+                                struct entry_key *key)
+{
+    struct cache *cache = context;
+    struct indexed_prefix *prefix = prefix_index_find(index_of(cache), bytes);
+
+    for (;; cache->n_search_pages++) {
+        const struct span found = due_tree_next(prefix->keys, entry_key_span(key), stamp);
+        if (found.size > 0 &&
+            (prefix->is_complete || entry_key_cmp(found, unread_part(prefix).from) < 0)) {
+            expect_found(cache, prefix, found, stamp);
+            entry_key_set(key, found);
+            return SEARCH_FOUND;
+        }
+        if (prefix->is_complete)
+            return SEARCH_ENDED;
+        if (cache->n_search_pages == SEARCH_PAGES_MAX)
+            return SEARCH_UNFINISHED;
+        read_prefixes(cache, prefix);
+    }
 }
 
 struct entry_map cache_map(struct cache *cache)
 {
-    return (struct entry_map){cache, cache_get, cache_put, walk, expect};
+    return (struct entry_map){cache, cache_get, cache_put, walk, search, expect, expect_search};
 }

@@ -1,5 +1,8 @@
 /*
  * cache - one layer of the stored state as an entry_map, with reads and writes in batches.
+ *
+ * In the live layer, the key that is only RANGE_POSITION counts the other rows, so that a lost one
+ * is noticed. Each flush brings this census up to date.
  */
 #ifndef APM2_ANTI_ENTROPY_CACHE_H
 #define APM2_ANTI_ENTROPY_CACHE_H
@@ -7,29 +10,35 @@
 #include "common/platform/os/buf.h"
 #include "common/pure/observe/merge.h"
 #include "services/anti-entropy/store/tables.h"
+#include "services/anti-entropy/merged/prefix_index.h"
 
 struct cache_cell;
 
-/* The owner sets the first four members, and zeroes the rest. */
+/* The owner sets the first group of members, and zeroes the rest. */
 struct cache {
     struct tables *tables;
     enum layer layer;
-    void (*changed)(void *context, struct span key); /* for values; once between two flushes */
+    bool is_lawful;                                  /* as in struct merge */
+    void (*changed)(void *context, struct span key); /* for values; once in a slice */
     void *context;
+    void (*pause)(void *pauser); /* between the pages of a scan or a walk; may be NULL */
+    void *pauser;
 
     /* Called once, before the next read of the database, so that it can name more keys. */
     void (*read_ahead)(void *reader);
     void *reader;
-    bool is_quiet;   /* `changed` is not called */
-    uint64_t n_rows; /* of the layer, as far as they are flushed */
+    int32_t n_search_pages; /* read in this slice; lower it to allow more */
+    bool is_quiet;          /* `changed` is not called */
+    uint64_t n_rows;        /* of the layer, as far as they are flushed */
     bool touched[ENTRY_BUCKETS];
     /* Rows were read that do not match their leaves. */
     bool is_damaged;
     bool damaged_base[ENTRY_BUCKETS];
 
     struct cache_cell **chains, *dirty, *expected, *last_found;
-    uint8_t seed[16];
+    struct prefix_index *index;
     size_t n_bytes;
+    uint32_t n_dirty;
     struct buf replaced; /* pointers to bytes that callers may still hold */
 };
 
@@ -42,7 +51,8 @@ typedef bool cache_visit(void *context, const struct table_row *row,
 void cache_scan(struct cache *cache, struct span from, struct span to, cache_visit *visit,
                 void *context);
 void cache_flush(struct cache *cache);
-/* No entry that was handed out is in use any more. Flushes and forgets if the cache is large. */
+/* Ends a slice: no entry that was handed out is in use any more. Flushes if much has changed, and
+ * forgets if the cache is large. */
 void cache_trim(struct cache *cache);
 /* Also what was not flushed. */
 void cache_forget(struct cache *cache);

@@ -4,15 +4,14 @@
 
 #include "common/platform/os/mem.h"
 #include "services/anti-entropy/merged/base.h"
-#include "services/anti-entropy/merged/live.h"
+#include "common/pure/observe/merge_upkeep.h"
 
 #define FINALS_BYTES_MAX (1u * MIB)
 
 struct drafting {
     struct merged_state *state;
     const struct anchor_copy *anchor;
-    struct merge merge;
-    struct hash recent[MERGED_RECENT];
+    struct slicer slicer;
     struct hash roots[ENTRY_BUCKETS];
     uint8_t sizes[ENTRY_BUCKETS * sizeof(uint64_t)];
     uint32_t n_feeds, n_oldest;
@@ -47,6 +46,37 @@ static void note_final(void *context, struct span key)
         (void)buf_append_span(finals, key);
 }
 
+static void end_slice(struct merged_state *state)
+{
+    cache_trim(&state->draft);
+    tables_commit(state->tables);
+    state->host.pause(state->host.context);
+}
+
+static void merge_page(struct drafting *self, const struct table_rows *rows)
+{
+    struct decoded_record **records = mem_new(rows->n + 1, sizeof(struct decoded_record *));
+    struct merge_progress progress = {.index = 0};
+
+    for (uint32_t i = 0; i < rows->n; i++)
+        records[i] = slice_decode(&rows->at[i]);
+    for (uint32_t at = 0; at < rows->n; end_slice(self->state))
+        at += slice_merge(&self->slicer, records + at, rows->n - at, &progress);
+    for (uint32_t i = 0; i < rows->n; i++)
+        free(records[i]);
+    free((void *)records);
+}
+
+static void release(struct drafting *self)
+{
+    struct entry_key at = {.size = 0};
+
+    for (bool is_done = false; !is_done; end_slice(self->state)) {
+        self->slicer.merge.budget = SLICE_WORK;
+        is_done = merge_release(&self->slicer.merge, &at);
+    }
+}
+
 /* The head is signed, so records that do not reach it show a fork. */
 static bool merge_feed(struct drafting *self, const struct anchored *listed, struct feed_edge *edge)
 {
@@ -60,10 +90,8 @@ static bool merge_feed(struct drafting *self, const struct anchored *listed, str
             merkle_frontier_append(&edge->tree, &rows.at[n].leaf);
         if (n > 0 && wire_decode_as(WIRE_feed_record, rows.at[n - 1].bytes, &last) == WIRE_OK)
             edge->hlc_max = last.hlc;
-        live_merge_rows(state, &self->merge, &rows, self->recent);
+        merge_page(self, &rows);
         table_rows_release(&rows);
-        tables_commit(state->tables);
-        state->host.pause(state->host.context);
     }
     const enum feed_verdict verdict = feed_edge_reaches(edge, &listed->head);
     if (verdict == FEED_WRONG_ROOT)
@@ -167,7 +195,9 @@ static void finish(struct drafting *self)
     };
     struct buf bytes;
 
-    merge_expire(&self->merge, next.horizon_ms);
+    if (self->slicer.merge.is_lawful)
+        release(self);
+    merge_expire(&self->slicer.merge, next.horizon_ms);
     cache_flush(&state->draft);
     tables_commit(state->tables);
     memcpy(self->roots, base->roots.data, sizeof(self->roots));
@@ -180,37 +210,55 @@ static void finish(struct drafting *self)
     buf_release(&bytes);
 }
 
+/* The first sealed cut converts the state to the rules 5, and there is no way back. */
+static bool begin(struct drafting *self)
+{
+    const struct anchor_copy *anchor = self->anchor;
+    struct merge *merge = &self->slicer.merge;
+
+    merged_begin_slicer(self->state, &self->state->draft, &self->slicer);
+    merge->anchor = anchor->is.number;
+    merge->now_ms = anchor->is.time_ms;
+    merge->validators[1] = anchor->cut.validators;
+    self->state->draft.is_lawful = anchor->is_sealed;
+    if (merge->is_lawful)
+        return anchor->is_sealed;
+    if (anchor->is_sealed)
+        merge_convert(merge);
+    else
+        release(self);
+    return true;
+}
+
 bool draft_make(struct merged_state *state, const struct anchor_copy *anchor, uint64_t *ret_author)
 {
     const uint64_t began_ms = merged_now_ms(state);
     struct drafting *self = mem_new(1, sizeof(*self));
 
     state->drafted_content = (struct hash){{0}};
-    state->draft = (struct cache){
-        .tables = state->tables, .layer = LAYER_DRAFT, .changed = note_final, .context = state};
+    state->draft = merged_cache(state, LAYER_DRAFT);
+    state->draft.changed = note_final;
+    state->draft.context = state;
     buf_release(&state->finals);
     buf_init(&state->finals, FINALS_BYTES_MAX);
     tables_clear(state->tables, LAYER_DRAFT);
     self->state = state;
     self->anchor = anchor;
-    self->merge = live_settings(state, &state->draft);
-    self->merge.anchor = anchor->is.number;
-    self->merge.now_ms = anchor->is.time_ms;
-    self->merge.validators[1] = anchor->cut.validators;
-    merge_release(&self->merge);
-    *ret_author = merge_feeds(self);
-    if (*ret_author == 0)
+    const bool has_begun = begin(self);
+    *ret_author = has_begun ? merge_feeds(self) : 0;
+    if (has_begun && *ret_author == 0)
         finish(self);
     tables_commit(state->tables);
     cache_forget(&state->draft);
     for (uint32_t i = 0; i < ENTRY_BUCKETS; i++)
         state->damaged[i] |= state->draft.damaged_base[i];
-    state->n_drafted_late = self->merge.n_late;
+    state->n_drafted_late = self->slicer.merge.n_late;
     state->draft_ms = merged_now_ms(state) - began_ms;
     while (self->n_feeds > 0)
         buf_release(&self->feeds[--self->n_feeds]);
     free(self);
-    return *ret_author == 0 && !state->draft.is_damaged && tables_are_good(state->tables);
+    return has_begun && *ret_author == 0 && !state->draft.is_damaged &&
+           tables_are_good(state->tables);
 }
 
 bool draft_confirms(struct merged_state *state, const struct anchor_copy *anchor,

@@ -1,123 +1,45 @@
 #include "services/anti-entropy/merged/live.h"
 
+#include <stddef.h>
+#include <stdlib.h>
+
 #include "common/platform/os/log.h"
-#include "services/anti-entropy/merged/align.h"
+#include "common/pure/governance/rules.h"
+#include "common/pure/observe/claim.h"
+#include "common/pure/observe/merge_upkeep.h"
 #include "services/anti-entropy/merged/conflicts.h"
 
 #define STUCK_MS 1000u
+#define FEED_JOBS_MAX 65536u
+#define SLICE_BYTES_MAX (256u * KIB)
 
-/* The entry of this key counts the other rows of the layer, so that a lost one is noticed. */
-static const uint8_t census_key[] = {RANGE_POSITION};
+/* ---- tenants ---- */
 
-static struct hash *recent_slot(struct hash recent[MERGED_RECENT], const struct hash *id)
+static size_t hint_place(const struct key *key)
 {
-    return &recent[mark_at(hash_span(id), 0) % MERGED_RECENT];
+    return mark_at(span_of(key->b, sizeof(key->b)), 0) % MERGED_TENANT_HINTS;
 }
 
-/* The id does not cover the signature, and every node has to judge a record alike. */
-bool live_verify(struct merged_state *state, const struct hash *id,
-                 const struct wire_signed_report *report)
+void live_note_tenant(struct merged_state *state, const struct key *key, uint64_t tenant)
 {
-    const struct hash both =
-        entry_leaf(hash_span(id), span_of(report->signature.b, sizeof(report->signature.b)));
-    struct hash *known = recent_slot(state->verified, &both);
-
-    if (!hash_eq(known, &both) && !report_verify(&state->config.chain, id, report))
-        return false;
-    *known = both;
-    return true;
+    state->tenant_hints[hint_place(key)] = (struct tenant_hint){*key, tenant};
 }
 
-static bool knows_schema(const struct worker_config *config, const struct hash *schema)
+/* The oldest account is the highest one in the tree of capabilities. */
+uint64_t live_tenant_of(const struct merged_state *state, const struct key *key, struct span claim)
 {
-    for (uint32_t i = 0; i < config->n_schemas && !hash_is_zero(schema); i++)
-        if (hash_eq(&config->schemas[i], schema))
-            return true;
-    return hash_is_zero(schema);
+    const struct tenant_hint *hint = &state->tenant_hints[hint_place(key)];
+    uint64_t number = mark_at(span_of(key->b, sizeof(key->b)), 0);
+    struct wire_author_claim decoded;
+
+    if (claim_decode(claim, &decoded) && claim_n_accounts(&decoded) > 0)
+        number = mark_at(decoded.accounts, 0);
+    else if (key_eq(&hint->key, key))
+        number = hint->tenant;
+    return 2 * number + 1; /* never BACKLOG_OWN_RECORDS */
 }
 
-/* A second copy changes nothing, except that its carrier is one more witness of a removal. */
-static void merge_carried(struct merged_state *state, struct merge *merge,
-                          const struct wire_feed_record *record, struct hash recent[MERGED_RECENT])
-{
-    struct carried carried;
-    const bool is_report = carried_decode(record, &carried);
-
-    if (is_report && hash_eq(recent_slot(recent, &carried.id), &carried.id))
-        return;
-    if (is_report && (merge->is_planning || live_verify(state, &carried.id, &carried.report))) {
-        const bool removes = merge_report(merge, record, &carried);
-        if (!merge->is_planning && !removes)
-            *recent_slot(recent, &carried.id) = carried.id;
-        return;
-    }
-    for (uint32_t i = 0; !merge->is_planning && merge->displaced != NULL && i < state->config.n;
-         i++)
-        if (mark_at(merged_validators(state), i) == mark_of(record->author))
-            merged_strike(state, i, "a forged report in its feed");
-}
-
-struct page {
-    struct merged_state *state;
-    struct merge *merge;
-    const struct table_rows *rows;
-    struct hash *recent;
-};
-
-static void merge_rows(const struct page *page, struct merge *merge)
-{
-    struct merged_state *state = page->state;
-
-    for (uint32_t i = 0; i < page->rows->n; i++) {
-        const struct table_row *row = &page->rows->at[i];
-        struct wire_feed_record record;
-        if (wire_decode_as(WIRE_feed_record, row->bytes, &record) != WIRE_OK)
-            continue;
-        if (feed_is_report(record.kind)) {
-            merge_carried(state, merge, &record, page->recent);
-            continue;
-        }
-        merge_record(merge, &record, &row->leaf, knows_schema(&state->config, &record.schema));
-        if (!merge->is_planning && merge->displaced != NULL)
-            conflicts_continue(state, &record);
-    }
-}
-
-/* At the first cache miss, one query reads all the entries that the page needs. */
-static void plan_rows(void *context)
-{
-    const struct page *page = context;
-    struct merge plan = *page->merge;
-
-    plan.is_planning = true;
-    merge_rows(page, &plan);
-}
-
-void live_merge_rows(struct merged_state *state, struct merge *merge, const struct table_rows *rows,
-                     struct hash recent[MERGED_RECENT])
-{
-    struct page page = {state, merge, rows, recent};
-    struct cache *cache = merge->map.context;
-
-    cache->read_ahead = plan_rows;
-    cache->reader = &page;
-    merge_rows(&page, merge);
-    cache->read_ahead = NULL;
-    cache->reader = NULL;
-    cache_trim(cache);
-}
-
-struct merge live_settings(const struct merged_state *state, struct cache *cache)
-{
-    return (struct merge){
-        .map = cache_map(cache),
-        .now_ms = merged_wall_ms(state),
-        .horizon_ms = state->base.is.horizon_ms,
-        .node_horizon_ms = state->base.is.node_horizon_ms,
-        .validators = {state->base.is.validators, merged_validators(state)},
-        .due_ms = state->held_due_ms,
-    };
-}
+/* ---- from the feeds into the backlog ---- */
 
 static void key_of_position(struct entry_key *key, const struct merged_feed *feed)
 {
@@ -125,103 +47,233 @@ static void key_of_position(struct entry_key *key, const struct merged_feed *fee
     entry_key_add(key, hash_span(&feed->id));
 }
 
-/* The position is stored with the entries, so each record is merged once. */
-static void merge_page(struct merged_state *state, struct merged_feed *feed)
+static void take_position(struct merged_feed *feed, const struct wire_state_entry *position)
 {
-    struct merge merge = live_settings(state, &state->live);
-    const bool is_quiet = feed->merged < feed->told;
+    feed->merged = feed->read = position->total;
+    feed->merged_room = position->count;
+    feed->own_merged = position->place;
+}
+
+static void put_position(struct merged_state *state, struct merged_feed *feed)
+{
+    UNCLEARED struct entry_key key;
+
+    feed->merged = feed->jobs.first_undone != NULL ? feed->jobs.first_undone->seq - 1 : feed->read;
+    key_of_position(&key, feed);
+    cache_put(&state->live, entry_key_span(&key),
+              &(struct wire_state_entry){
+                  .total = feed->merged, .count = feed->merged_room, .place = feed->own_merged});
+}
+
+bool live_has_unread(const struct merged_state *state, const struct merged_feed *feed)
+{
+    return feed->read < feed->size && merged_has_news(feed) && feed->jobs.n_ahead < FEED_JOBS_MAX &&
+           merged_now_ms(state) >= feed->stuck_until_ms;
+}
+
+static void add_job(struct merged_state *state, struct merged_feed *feed,
+                    const struct table_row *row)
+{
+    struct decoded_record *decoded = slice_decode(row);
+    const bool is_own = decoded->kind == DECODED_OWN;
+    struct span claim = {NULL, 0};
+    size_t cursor = 0;
+
+    (void)blobs_next(&decoded->carried.claims, &cursor, &claim);
+    const struct merge_job job = {
+        .seq = row->number,
+        .tenant = is_own ? BACKLOG_OWN_RECORDS
+                         : live_tenant_of(state, &decoded->carried.report.actor, claim),
+        .came_ms = merged_now_ms(state),
+        .serial = row->number <= feed->shown ? 0 : ++state->backlog.serial,
+        .is_done = is_own && row->number <= feed->own_merged,
+        .is_told = row->number <= feed->told,
+    };
+    backlog_add(&state->backlog, &feed->jobs, &job, decoded);
+}
+
+void live_read_page(struct merged_state *state, struct merged_feed *feed)
+{
     struct wire_state_entry position;
     struct entry_key key;
 
     key_of_position(&key, feed);
-    if (cache_get(&state->live, entry_key_span(&key), &position) && position.total > feed->merged) {
-        feed->merged = position.total; /* its head was unreadable at the start */
-        return;
-    }
-    struct table_rows rows =
-        merged_records(state, &feed->id, feed->merged,
-                       is_quiet && feed->told < feed->size ? feed->told : feed->size);
-    merge.displaced = is_quiet ? NULL : conflicts_displaced;
-    merge.context = state;
-    state->live.is_quiet = is_quiet;
-    live_merge_rows(state, &merge, &rows, state->merged);
-    state->live.is_quiet = false;
-    state->held_due_ms = merge.due_ms;
-    conflicts_flush(state);
-    if (merge.n_late > 0 && is_quiet)
-        state->host.changed(state->host.context, span_of(NULL, 0));
-    if (rows.n == 0)
+    if (feed->jobs.first == NULL && cache_get(&state->live, entry_key_span(&key), &position) &&
+        position.total >= feed->read)
+        take_position(feed, &position); /* its head may have been unreadable at the start */
+    struct table_rows rows = merged_records(state, &feed->id, feed->read, feed->size);
+    if (rows.n == 0 && feed->read < feed->size)
         feed->stuck_until_ms = merged_now_ms(state) + STUCK_MS;
-    for (uint32_t i = 0; i < rows.n; i++, feed->merged++)
-        feed->merged_room += feed_room(rows.at[i].bytes.size, 1);
-    cache_put(&state->live, entry_key_span(&key),
-              &(struct wire_state_entry){.total = feed->merged, .count = feed->merged_room});
+    for (uint32_t i = 0; i < rows.n; i++, feed->read++)
+        add_job(state, feed, &rows.at[i]);
     table_rows_release(&rows);
+    if (feed->jobs.first_undone == NULL && feed->merged < feed->read)
+        put_position(state, feed);
 }
 
-static bool note_first_due(void *context, const struct table_row *row,
-                           const struct wire_state_entry *entry)
+/* The feeds take turns, a page each. */
+static void read_next_feed(struct merged_state *state, uint64_t now_ms)
 {
-    (void)entry;
-    ((struct merged_state *)context)->held_due_ms =
-        mark_at(span_of(row->key.data + 1, row->key.size - 1), 0);
-    return false;
+    bool is_held_up = false;
+
+    for (uint32_t n = 0; n < state->n_feeds; n++) {
+        struct merged_feed *feed = state->feeds[state->next_feed++ % state->n_feeds];
+        if (live_has_unread(state, feed)) {
+            live_read_page(state, feed);
+            return;
+        }
+        is_held_up |= merged_has_news(feed) && feed->read < feed->size;
+    }
+    state->merge_ms = is_held_up ? now_ms + STUCK_MS : 0;
 }
 
-static void release_held(struct merged_state *state)
+/* ---- slices ---- */
+
+static void commit(struct merged_state *state)
 {
-    static const uint8_t range[] = {RANGE_HELD, RANGE_HELD + 1};
-    struct merge merge = live_settings(state, &state->live);
-
-    merge.displaced = conflicts_displaced;
-    merge.context = state;
-    merge_release(&merge);
-    conflicts_flush(state);
-    state->held_due_ms = UINT64_MAX;
-    cache_scan(&state->live, span_of(range, 1), span_of(range + 1, 1), note_first_due, state);
-}
-
-static void commit(struct merged_state *state, uint64_t n_rows_before)
-{
-    struct cache *live = &state->live;
-
-    cache_flush(live);
-    const uint64_t n_rows = live->n_rows;
-    if (n_rows != n_rows_before)
-        cache_put(live, span_of(census_key, 1), &(struct wire_state_entry){.count = n_rows});
-    cache_flush(live);
-    live->n_rows = n_rows;
-    cache_trim(live);
+    cache_flush(&state->live);
+    cache_trim(&state->live);
     tables_commit(state->tables);
 }
 
-bool live_merge(struct merged_state *state, uint64_t budget_ms)
+static struct merge *begin_slice(struct merged_state *state, bool is_told)
 {
-    const uint64_t now_ms = merged_now_ms(state), n_rows = state->live.n_rows;
+    struct merge *merge = &state->slicer.merge;
 
-    align_feeds(state);
-    bool has_more = state->merge_ms != 0, is_stuck = false;
-    if (merged_wall_ms(state) >= state->held_due_ms)
-        release_held(state);
-    while (has_more && merged_now_ms(state) <= now_ms + budget_ms) {
-        has_more = false;
-        for (uint32_t i = 0; i < state->n_feeds; i++) {
-            struct merged_feed *feed = state->feeds[i];
-            if (!merged_has_news(feed) || feed->merged >= feed->size)
-                continue;
-            if (now_ms >= feed->stuck_until_ms)
-                merge_page(state, feed);
-            is_stuck |= now_ms < feed->stuck_until_ms;
-            has_more |= now_ms >= feed->stuck_until_ms && feed->merged < feed->size;
-        }
-    }
-    commit(state, n_rows);
-    if (!has_more)
-        state->merge_ms = is_stuck ? now_ms + STUCK_MS : 0;
-    return !has_more && tables_are_good(state->tables);
+    merge->now_ms = merged_wall_ms(state);
+    merge->validators[1] = merged_validators(state);
+    merge->self = merged_own_mark(state);
+    merge->displaced = is_told ? NULL : conflicts_displaced;
+    merge->n_late = 0;
+    state->live.is_quiet = is_told && !state->has_shown_too_little;
+    return merge;
 }
 
-static bool take_position(void *context, const struct table_row *row,
+static void end_slice(struct merged_state *state)
+{
+    if (state->slicer.merge.n_late > 0 && state->live.is_quiet)
+        state->host.changed(state->host.context, span_of(NULL, 0));
+    conflicts_flush(state);
+    cache_trim(&state->live);
+    tables_commit(state->tables);
+}
+
+/* Reads the job's record again, and those of the jobs that follow it directly. */
+static void reload(struct merged_state *state, const struct merged_feed *feed,
+                   struct merge_job *job)
+{
+    const struct merge_job *last = job;
+
+    while (last->next != NULL && last->next->seq == last->seq + 1 &&
+           last->seq - job->seq < SLICE_WORK)
+        last = last->next;
+    struct table_rows rows = merged_records(state, &feed->id, job->seq - 1, last->seq);
+    for (uint32_t i = 0; i < rows.n && job != NULL; i++, job = job->next)
+        backlog_hold(&state->backlog, job, slice_decode(&rows.at[i]));
+    table_rows_release(&rows);
+}
+
+static uint32_t gather(struct merged_state *state, const struct merged_feed *feed,
+                       const struct merge_queue *queue, struct decoded_record **ret_records)
+{
+    uint32_t n = 0;
+    size_t n_bytes = 0;
+
+    for (struct merge_job *job = queue->first;
+         job != NULL && n < SLICE_WORK && n_bytes < SLICE_BYTES_MAX &&
+         job->is_told == queue->first->is_told;
+         job = job->next) {
+        if (job->decoded == NULL) {
+            reload(state, feed, job);
+            n_bytes += SLICE_BYTES_MAX / 16;
+        }
+        if (job->decoded == NULL)
+            break;
+        ret_records[n++] = job->decoded;
+        n_bytes += job->size;
+    }
+    return n;
+}
+
+static void finish_job(struct merged_state *state, struct merged_feed *feed,
+                       const struct merge_job *job)
+{
+    feed->merged_room += feed_room(job->size, 1);
+    if (job->decoded->kind == DECODED_OWN)
+        feed->own_merged = job->seq;
+    if (job->is_told)
+        return;
+    if (job->decoded->kind == DECODED_OWN)
+        conflicts_continue(state, &job->decoded->record);
+    for (uint32_t i = 0; job->decoded->kind == DECODED_FORGED && i < state->config.n; i++)
+        if (mark_at(merged_validators(state), i) == feed->author)
+            merged_strike(state, i, "a forged report in its feed");
+}
+
+uint32_t live_merge_queue(struct merged_state *state, struct merge_queue *queue)
+{
+    struct merged_feed *feed = (void *)((char *)queue->feed - offsetof(struct merged_feed, jobs));
+    UNCLEARED struct decoded_record *records[SLICE_WORK];
+    const struct merge_job *job = queue->first;
+    const uint32_t n = gather(state, feed, queue, records);
+    const struct merge *merge = begin_slice(state, job->is_told);
+
+    if (n == 0)
+        queue->stuck_until_ms = merged_now_ms(state) + STUCK_MS;
+    if (queue->began_ms == 0)
+        queue->began_ms = merged_now_ms(state);
+    const uint32_t n_done = slice_merge(&state->slicer, records, n, &queue->progress);
+    for (uint32_t i = 0; i < n_done; i++, job = job->next)
+        finish_job(state, feed, job);
+    backlog_end_turn(&state->backlog, queue, n_done);
+    put_position(state, feed);
+    end_slice(state);
+    return n_done < n ? SLICE_WORK : (uint32_t)(SLICE_WORK - merge->budget);
+}
+
+void live_release(struct merged_state *state)
+{
+    if (state->released.size == 0 && merged_wall_ms(state) < state->slicer.merge.due_ms)
+        return;
+    struct merge *merge = begin_slice(state, false);
+    if (state->released.size == 0)
+        merge->due_ms = UINT64_MAX;
+    merge->budget = SLICE_WORK;
+    if (merge_release(merge, &state->released))
+        cache_flush(&state->live);
+    end_slice(state);
+}
+
+bool live_step(struct merged_state *state)
+{
+    const uint64_t now_ms = merged_now_ms(state);
+    struct merge_queue *next = NULL;
+
+    if (state->is_changing || !tables_are_good(state->tables))
+        return false;
+    live_release(state);
+    if (state->merge_ms != 0 && now_ms >= state->merge_ms)
+        read_next_feed(state, now_ms);
+    state->lag_ms = 0;
+    for (struct merge_queue *queue = state->backlog.first; queue != NULL;
+         queue = queue->next_in_turn) {
+        if (now_ms > queue->first->came_ms + state->lag_ms && !queue->first->is_told)
+            state->lag_ms = now_ms - queue->first->came_ms;
+        if (next == NULL && now_ms >= queue->stuck_until_ms)
+            next = queue;
+    }
+    if (next != NULL)
+        (void)live_merge_queue(state, next);
+    if (next != NULL || state->released.size > 0 ||
+        (state->merge_ms != 0 && now_ms >= state->merge_ms))
+        return true;
+    commit(state);
+    return false;
+}
+
+/* ---- loading ---- */
+
+static bool load_position(void *context, const struct table_row *row,
                           const struct wire_state_entry *entry)
 {
     struct merged_state *state = context;
@@ -229,42 +281,74 @@ static bool take_position(void *context, const struct table_row *row,
                                    ? merged_find(state, (const void *)(row->key.data + 1))
                                    : NULL;
 
-    if (row->key.size == sizeof(census_key))
-        state->live.n_rows = entry->count;
+    if (row->key.size == 1)
+        state->live.n_rows = entry->count; /* the census of cache.h */
     if (feed != NULL) {
-        feed->merged = entry->total;
-        feed->merged_room = entry->count;
+        take_position(feed, entry);
         feed->is_matched = feed->size >= feed->anchored_size;
     }
     return true;
 }
 
-void live_load(struct merged_state *state)
+static void open_layer(struct merged_state *state)
 {
-    static const uint8_t end[] = {RANGE_POSITION + 1};
-
     cache_forget(&state->live);
-    state->live = (struct cache){.tables = state->tables,
-                                 .layer = LAYER_LIVE,
-                                 .changed = state->host.changed,
-                                 .context = state->host.context};
-    memset(state->merged, 0, sizeof(state->merged));
+    state->live = merged_cache(state, LAYER_LIVE);
+    state->live.changed = state->host.changed;
+    state->live.context = state->host.context;
+    merged_begin_slicer(state, &state->live, &state->slicer);
+    state->slicer.merge.context = state;
+    state->released.size = 0;
+}
+
+/* The next anchor converts the anchored state. The live state does not wait for that. */
+static void convert(struct merged_state *state)
+{
+    if (state->base.is.number > 0)
+        LOG_INFO("observations_converting", F_U64("rules", RULES_LAWFUL_MERGE),
+                 F_STR("meaning", "reads and reports wait until this node has done it"));
+    tables_clear(state->tables, LAYER_LIVE);
+    open_layer(state);
+    state->live.is_lawful = true;
+    merge_convert(begin_slice(state, true));
+    commit(state);
+}
+
+void live_load(struct merged_state *state, bool keeps_backlog)
+{
+    static const uint8_t range[] = {RANGE_POSITION, RANGE_POSITION + 1};
+
+    state->is_changing = true;
+    state->has_shown_too_little = false;
     for (uint32_t i = 0; i < state->n_feeds; i++) {
-        state->feeds[i]->merged = state->feeds[i]->anchored_size;
-        state->feeds[i]->merged_room = state->feeds[i]->stuck_until_ms = 0;
+        struct merged_feed *feed = state->feeds[i];
+        feed->shown = state->is_loaded && feed->shown <= feed->read ? feed->read : feed->size;
+        if (!keeps_backlog || !merged_has_news(feed))
+            backlog_drop(&state->backlog, &feed->jobs);
+        if (!backlog_restart(&state->backlog, &feed->jobs, feed->anchored_size))
+            feed->read = feed->anchored_size;
+        feed->merged = feed->anchored_size;
+        feed->merged_room = feed->own_merged = feed->stuck_until_ms = 0;
     }
-    cache_scan(&state->live, span_of(census_key, 1), span_of(end, 1), take_position, state);
-    state->held_due_ms = 0;
+    open_layer(state);
+    if (live_needs_conversion(state))
+        convert(state);
+    cache_scan(&state->live, span_of(range, 1), span_of(range + 1, 1), load_position, state);
     state->merge_ms = 1;
+    state->is_changing = false;
+}
+
+bool live_needs_conversion(const struct merged_state *state)
+{
+    return state->config.rules >= RULES_LAWFUL_MERGE && !state->slicer.merge.is_lawful;
 }
 
 void live_rebuild(struct merged_state *state)
 {
-    LOG_WARN("observed_state_damaged", F_STR("meaning", "it is merged again from the records"));
     for (uint32_t i = 0; i < state->n_feeds; i++)
         state->feeds[i]->told = state->feeds[i]->merged;
     tables_clear(state->tables, LAYER_LIVE);
     tables_commit(state->tables);
-    live_load(state);
+    live_load(state, false);
     state->host.changed(state->host.context, span_of(NULL, 0));
 }

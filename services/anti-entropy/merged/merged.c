@@ -4,6 +4,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/observe/merge_upkeep.h"
 
 /* Records that wait so long share their writes. A read does not wait. */
 #define MERGE_DELAY_MS 500u
@@ -21,6 +22,33 @@ uint64_t merged_wall_ms(const struct merged_state *state)
 struct span merged_validators(const struct merged_state *state)
 {
     return span_of(state->config.validators, state->config.n * sizeof(uint64_t));
+}
+
+uint64_t merged_own_mark(const struct merged_state *state)
+{
+    return state->config.self < state->config.n
+               ? mark_at(merged_validators(state), state->config.self)
+               : 0;
+}
+
+struct cache merged_cache(const struct merged_state *state, enum layer layer)
+{
+    return (struct cache){.tables = state->tables,
+                          .layer = layer,
+                          .pause = state->host.pause,
+                          .pauser = state->host.context};
+}
+
+void merged_begin_slicer(struct merged_state *state, struct cache *cache, struct slicer *ret_slicer)
+{
+    ret_slicer->config = &state->config;
+    ret_slicer->verified = &state->verified;
+    ret_slicer->merge = (struct merge){.map = cache_map(cache),
+                                       .horizon_ms = state->base.is.horizon_ms,
+                                       .node_horizon_ms = state->base.is.node_horizon_ms,
+                                       .validators = {state->base.is.validators}};
+    cache->is_lawful = ret_slicer->merge.is_lawful = merge_is_converted(&ret_slicer->merge);
+    memset(ret_slicer->recent, 0, sizeof(ret_slicer->recent));
 }
 
 uint64_t merged_history_max(const struct merged_state *state)
@@ -160,8 +188,10 @@ void merged_release(struct merged_state *state)
     buf_release(&state->continued);
     buf_release(&state->drafted.bytes);
     buf_release(&state->finals);
-    while (state->n_feeds > 0)
-        free(state->feeds[--state->n_feeds]);
+    while (state->n_feeds > 0) {
+        backlog_drop(&state->backlog, &state->feeds[--state->n_feeds]->jobs);
+        free(state->feeds[state->n_feeds]);
+    }
     cache_forget(&state->live);
     cache_forget(&state->draft);
 }

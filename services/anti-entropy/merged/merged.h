@@ -12,10 +12,11 @@
 #include "services/anti-entropy/agreement/view.h"
 #include "services/anti-entropy/channel/message.h"
 #include "services/anti-entropy/merged/anchor_copy.h"
-#include "services/anti-entropy/merged/cache.h"
+#include "services/anti-entropy/merged/backlog.h"
 
-#define MERGED_RECENT 4096u
 #define MERGED_LACK_MS RECORDS_WAIT_MS
+#define MERGED_TENANT_HINTS 4096u
+#define MERGED_CHANGING_TEXT "this node is moving to another anchored state"
 
 struct merged_host {
     void *context;
@@ -48,8 +49,13 @@ struct merged_feed {
     bool is_matched; /* the records here continue the anchored ones */
     bool is_aligned; /* the exchange need not be told again */
     /* In the live state. */
-    uint64_t merged, merged_room;
-    uint64_t told; /* up to here, changes and conflicts were reported before the last anchor */
+    struct feed_jobs jobs;
+    uint64_t read;       /* up to here, records have been put into the backlog */
+    uint64_t merged;     /* up to here, all are merged */
+    uint64_t own_merged; /* the last merged record that is no report */
+    uint64_t merged_room;
+    uint64_t shown; /* up to here, reads may have seen them before the last anchor or start */
+    uint64_t told;  /* up to here, changes and conflicts were reported before the last anchor */
     uint64_t stuck_until_ms; /* the next record is damaged */
 };
 
@@ -67,10 +73,20 @@ struct merged_state {
     bool damaged[ENTRY_BUCKETS];
 
     struct cache live;
-    uint64_t held_due_ms;                                       /* by the wall clock */
-    uint64_t merge_ms;                                          /* 0: no record waits */
-    struct hash verified[MERGED_RECENT], merged[MERGED_RECENT]; /* ids of reports */
-    struct buf lost, continued;                                 /* conflicts.c */
+    struct slicer slicer;
+    struct backlog backlog;
+    struct verified_reports verified;
+    struct entry_key released; /* for merge_release */
+    struct tenant_hint {
+        struct key key;
+        uint64_t tenant;
+    } tenant_hints[MERGED_TENANT_HINTS];
+    uint64_t merge_ms; /* when to read the feeds' new records; 0: there are none */
+    uint32_t next_feed;
+    bool is_adopting;           /* the base is not durable yet */
+    bool is_changing;           /* the live state may be neither read nor merged */
+    bool has_shown_too_little;  /* so what is merged again is news to watchers */
+    struct buf lost, continued; /* conflicts.c */
 
     struct cache draft;
     struct manifest drafted;
@@ -88,6 +104,13 @@ void merged_release(struct merged_state *state);
 uint64_t merged_now_ms(const struct merged_state *state);
 uint64_t merged_wall_ms(const struct merged_state *state);
 struct span merged_validators(const struct merged_state *state);
+/* 0 if this node is no validator. */
+uint64_t merged_own_mark(const struct merged_state *state);
+/* An empty cache, whose scans let the host pause. */
+struct cache merged_cache(const struct merged_state *state, enum layer layer);
+/* Prepares a merge onto the anchored state, by the rules that the cache's layer has. */
+void merged_begin_slicer(struct merged_state *state, struct cache *cache,
+                         struct slicer *ret_slicer);
 /* The bytes of history that retention keeps of one author. */
 uint64_t merged_history_max(const struct merged_state *state);
 /* Drops the message if the tables have failed. */

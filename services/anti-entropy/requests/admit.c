@@ -3,35 +3,49 @@
 #include <inttypes.h>
 
 #include "common/platform/os/clock.h"
-#include "common/platform/os/explain.h"
+#include "services/anti-entropy/merged/awaited.h"
 #include "services/anti-entropy/merged/live.h"
+#include "services/anti-entropy/requests/room.h"
 
-#define MERGE_MS 500u
+/* A tenant is slowed down once it has so much room, or work of this age, waiting at this node. */
+#define AHEAD_BYTES_MAX (4u * MIB)
+#define AHEAD_MS_MAX 1000u
+#define PATIENCE_MS 2000u
+/* The room of an item beside its bytes, at most. */
+#define ITEM_ROOM_MAX 800u
 
 struct admission {
     struct admitter *admitter;
-    struct wire_signed_report report;
-    uint64_t quota;
-    uint64_t account; /* in the admitter's `flying` and `unmerged` */
-    uint64_t room;    /* that its values take at most */
-    uint64_t n_late;
-    bool has_once;
+    struct merged_state *state;
+    struct request *request;
+    const struct wire_signed_report *report;
+    struct room_payer payer;
+    struct awaited awaited;
+    struct admitted_room *admitted; /* of the tenant */
+    enum request_step step;         /* after BUSY, unless the request is out of patience */
     struct error_detail detail;
 };
 
+static enum apm_err delay(struct admission *self, enum request_step step, const char *why)
+{
+    self->step = step;
+    return explain(&self->detail, APM_ERR_BUSY, "%s", why);
+}
+
+/* ---- the report itself, which is checked once ---- */
+
 static enum apm_err check_stamp(struct admission *self)
 {
-    const uint64_t now_ms = clock_wall_ms(), stamp_ms = feed_hlc_ms(self->report.stamp);
+    const uint64_t now_ms = clock_wall_ms(), stamp_ms = feed_hlc_ms(self->report->stamp);
 
     if (stamp_ms > now_ms + REPORT_AHEAD_MAX_MS)
         return explain(&self->detail, APM_ERR_CLOCK_AHEAD,
                        "the report is stamped %" PRIu64
                        " s ahead of the node's clock: set the clocks right",
                        (stamp_ms - now_ms) / 1000);
-    if (stamp_ms + REPORT_AGE_MAX_MS >= now_ms &&
-        stamp_ms >= self->admitter->state->base.is.horizon_ms)
+    if (stamp_ms + REPORT_AGE_MAX_MS >= now_ms && stamp_ms >= self->state->base.is.horizon_ms)
         return APM_OK;
-    if (self->admitter->state->base.is.horizon_ms > now_ms)
+    if (self->state->base.is.horizon_ms > now_ms)
         anchorer_want(self->admitter->anchorer, clock_mono_ms() + REPORT_AGE_MAX_MS);
     return explain(
         &self->detail, APM_ERR_TOO_LATE,
@@ -40,131 +54,213 @@ static enum apm_err check_stamp(struct admission *self)
         (int64_t)(now_ms - stamp_ms) / 1000);
 }
 
-static uint64_t read_usage(struct admission *self)
+static enum apm_err check_report(struct admission *self)
 {
-    struct wire_state_entry usage = {.total = 0};
-    struct entry_key key;
+    struct carried *checked = &self->request->checked;
+    const struct span bytes = self->request->relay.report;
+    const char *flaw = report_summarise(bytes, &checked->report, &checked->summary);
 
-    entry_key_usage(&key, self->report.space, span_of(self->report.actor.b, sizeof(struct key)));
-    (void)cache_get(&self->admitter->state->live, entry_key_span(&key), &usage);
-    self->n_late = usage.count;
-    return usage.total;
+    if (flaw != NULL)
+        return explain(&self->detail, APM_ERR_BAD_INPUT, "%s", flaw);
+    checked->id = report_id(bytes);
+    if (!slice_verify(&self->state->verified, &self->state->config.chain, &checked->id,
+                      self->report))
+        return explain(&self->detail, APM_ERR_DENIED,
+                       "the report's signature is not its author's, or is for another cluster");
+    if (checked->summary.subtracts && !self->state->slicer.merge.is_lawful)
+        return explain(&self->detail, APM_ERR_REJECTED,
+                       "a counter can go down only under version 5 of the rules: see `apm2 "
+                       "consensus status` and docs/upgrade.md");
+    return check_stamp(self);
 }
+
+/* ---- the state ---- */
 
 /* A client's removal is confirmed before this node has heard of the other nodes that carry it. */
-static bool is_being_removed(struct merged_state *state, const struct wire_state_entry *entry)
+static enum apm_err check_once(struct admission *self)
 {
-    return state->config.self < state->config.n &&
-           merge_has_carried_removal(cache_map(&state->live), entry,
-                                     mark_at(merged_validators(state), state->config.self));
-}
-
-/* Lowers `room` by the actor's own values that the report replaces. */
-static enum apm_err compare_values(struct admission *self)
-{
-    struct cache *live = &self->admitter->state->live;
+    const struct entry_map map = cache_map(&self->state->live);
+    UNCLEARED struct entry_key key;
     struct wire_reported item;
 
     for (uint32_t pass = 0; pass < 2; pass++) {
-        for (size_t cursor = 0; report_next(&self->report, &cursor, &item);) {
-            struct wire_state_entry entry = merge_entry_of(&self->report, &item), old;
-            struct entry_key key;
-            entry_key_value(&key, &entry);
-            cache_map(live).expect(live, entry_key_span(&key));
-            if (pass == 0 || item.op == REPORT_REMOVE ||
-                !cache_get(live, entry_key_span(&key), &old))
+        for (size_t cursor = 0; report_next(self->report, &cursor, &item);) {
+            struct wire_state_entry entry = merge_entry_of(self->report, &item), old;
+            if (item.op == REPORT_REMOVE || fold_rule_of(item.kind) != FOLD_ONCE)
                 continue;
-            if (fold_rule_of(item.kind) == FOLD_ONCE && !span_eq(old.value, item.value) &&
-                !is_being_removed(self->admitter->state, &old))
+            entry_key_value(&key, &entry);
+            map.expect(map.context, entry_key_span(&key));
+            if (pass == 1 && map.get(map.context, entry_key_span(&key), &old) &&
+                !span_eq(old.value, item.value) &&
+                !merge_has_carried_removal(map, &old, merged_own_mark(self->state)))
                 return explain(&self->detail, APM_ERR_ALREADY_SET,
                                "%.*s of %.*s has another value already, which stays",
                                (int)item.kind.size, (const char *)item.kind.data, (int)item.id.size,
                                (const char *)item.id.data);
-            if (span_eq(old.actor, entry.actor))
-                self->room -=
-                    entry_room(&old) < entry_room(&entry) ? entry_room(&old) : entry_room(&entry);
         }
     }
     return APM_OK;
 }
 
-/* Far from the quota, a bound is enough, and nothing has to be merged first. */
-static enum apm_err check_values(struct admission *self)
+static uint64_t room_of_queue(const struct merge_queue *queue)
 {
-    struct admitter *admitter = self->admitter;
-    const uint64_t flying = admitter->flying[self->account];
-
-    if (admitter->state->merge_ms == 0)
-        admitter->unmerged[self->account] = 0;
-    if (read_usage(self) + flying + admitter->unmerged[self->account] + self->room <= self->quota &&
-        !self->has_once)
-        return APM_OK;
-    if (!live_merge(admitter->state, MERGE_MS))
-        return explain(&self->detail, APM_ERR_BUSY,
-                       "this node is still merging its stored observations");
-    admitter->unmerged[self->account] = 0;
-    const uint64_t used = read_usage(self);
-    const enum apm_err err = compare_values(self);
-    if (err != APM_OK || self->room == 0 || used + flying + self->room <= self->quota)
-        return err;
-    if (used + self->room <= self->quota)
-        return explain(&self->detail, APM_ERR_BUSY,
-                       "this key's earlier reports may fill its quota");
-    return explain(&self->detail, APM_ERR_QUOTA,
-                   "this key's observations take %" PRIu64 " of its %" PRIu64
-                   " bytes: remove some, or raise %s",
-                   used, self->quota,
-                   self->quota == admitter->state->config.quota ? "observation_quota on every node"
-                                                                : "--leases-max of its capability");
+    return queue != NULL ? queue->n_bytes + queue->n_items * ITEM_ROOM_MAX : 0;
 }
 
-static enum apm_err check(struct admission *self, struct span bytes)
+/* What other nodes say of a tenant could be a lie, so only this node's own queue slows it down. */
+static enum apm_err keep_pace(struct admission *self)
 {
-    struct merged_state *state = self->admitter->state;
-    const char *flaw = report_decode(bytes, &self->report);
-    struct wire_reported item;
+    static const char why[] = "this tenant reports faster than the node merges: try again";
+    struct admitted_room *admitted = self->admitted;
+    struct awaited everything = self->awaited;
 
-    if (flaw != NULL)
-        return explain(&self->detail, APM_ERR_BAD_INPUT, "%s", flaw);
-    const struct hash id = report_id(bytes);
-    if (!live_verify(state, &id, &self->report))
-        return explain(&self->detail, APM_ERR_DENIED,
-                       "the report's signature is not its author's, or is for another cluster");
-    self->account = mark_of(span_of(self->report.actor.b, sizeof(struct key))) / 2 % ADMIT_ACCOUNTS;
-    for (size_t cursor = 0; report_next(&self->report, &cursor, &item);) {
-        const struct wire_state_entry entry = merge_entry_of(&self->report, &item);
-        self->room += item.op != REPORT_REMOVE ? entry_room(&entry) : 0;
-        self->has_once |= fold_rule_of(item.kind) == FOLD_ONCE;
+    everything.serial = &(uint64_t){0};
+    if (admitted->unread > AHEAD_BYTES_MAX / 4 || self->request->serial != 0) {
+        if (!awaited_read(self->state, &everything))
+            return delay(self, REQUEST_UNFINISHED, why);
+        admitted->unread = 0;
     }
-    if (key_is_zero(&self->report.actor))
-        self->quota = UINT64_MAX;
-    const enum apm_err err = check_stamp(self);
-    return err != APM_OK ? err : check_values(self);
+    struct merge_queue *queue =
+        awaited_of_tenant(self->state, self->report->space, self->awaited.tenant).accepted_here;
+    if (queue != NULL && clock_mono_ms() >= queue->stuck_until_ms &&
+        (room_of_queue(queue) > AHEAD_BYTES_MAX ||
+         clock_mono_ms() > queue->first->came_ms + AHEAD_MS_MAX)) {
+        (void)live_merge_queue(self->state, queue);
+        return delay(self, REQUEST_UNFINISHED, why);
+    }
+    return admitted->unwritten > AHEAD_BYTES_MAX ? delay(self, REQUEST_PARKED, why) : APM_OK;
 }
 
-void admit_report(struct admitter *admitter, const struct request *request)
+static enum apm_err check_room(struct admission *self, struct room room, uint64_t earlier)
+{
+    room.of_quota += room.of_quota > 0 ? earlier : 0;
+    room.of_share += room.of_share > 0 ? earlier : 0;
+    return key_is_zero(&self->report->actor)
+               ? APM_OK
+               : room_check(self->state, self->report->space, &self->payer, room, &self->detail);
+}
+
+/* Far from the limits, a bound is enough, and nothing has to be merged first. */
+static enum apm_err check_values(struct admission *self, struct room *ret_room)
+{
+    struct merged_state *state = self->state;
+    struct admitted_room *admitted = self->admitted;
+    struct tenant_backlog queued =
+        awaited_of_tenant(state, self->report->space, self->awaited.tenant);
+    const bool has_once = self->request->checked.summary.has_once;
+
+    *ret_room = room_at_most(self->report);
+    const bool surely_fits = check_room(self, *ret_room,
+                                        admitted->unwritten + admitted->unread + queued.n_bytes +
+                                            queued.n_items * ITEM_ROOM_MAX) == APM_OK;
+    if (surely_fits && !has_once)
+        return APM_OK;
+    const bool is_merged = awaited_merge(state, &self->awaited);
+    if (self->request->serial != 0)
+        admitted->unread = 0;
+    if (!is_merged)
+        return delay(self, REQUEST_UNFINISHED,
+                     "this node is still merging its stored observations");
+    enum apm_err err = has_once ? check_once(self) : APM_OK;
+    if (err != APM_OK || surely_fits || slice_has_seen(&state->slicer, &self->request->checked.id))
+        return err;
+    *ret_room = room_needed(state, self->report, &self->payer);
+    err = check_room(self, *ret_room, 0);
+    state->is_short_of_room |= err != APM_OK;
+    queued = awaited_of_tenant(state, self->report->space, self->awaited.tenant);
+    if (err != APM_OK ||
+        check_room(self, *ret_room, admitted->unwritten + room_of_queue(queued.accepted_here)) ==
+            APM_OK)
+        return err;
+    self->request->serial = 0;
+    return delay(self, REQUEST_PARKED, "this tenant's earlier reports may fill its quota");
+}
+
+static enum apm_err admit_with(struct admission *self, struct span payer)
+{
+    const struct report_summary *summary = &self->request->checked.summary;
+    const struct wire_report_payer *record = &self->payer.record;
+    const struct wire_author_claim *claim = &self->payer.claim;
+    const struct key *key = &self->report->actor;
+    struct merged_state *state = self->state;
+    struct room room = {0, 0};
+
+    self->payer = (struct room_payer){.claim = {.key = *key, .origin = *key},
+                                      .key_quota = self->request->relay.quota};
+    if (payer.size == 0)
+        live_note_tenant(state, key, self->request->relay.tenant);
+    else if (wire_decode_as(WIRE_report_payer, payer, &self->payer.record) != WIRE_OK ||
+             !claim_decode(record->claim, &self->payer.claim) || !key_eq(&claim->key, key) ||
+             record->quotas.size != claim->accounts.size ||
+             record->owners.size != claim_n_accounts(claim) * sizeof(struct key))
+        return explain(&self->detail, APM_ERR_BAD_INPUT, "the report's payer is malformed");
+    self->awaited = (struct awaited){self->report->space,
+                                     {summary->first_id, summary->last_id, false},
+                                     live_tenant_of(state, key, record->claim),
+                                     self->request->came_ms,
+                                     &self->request->serial};
+    const uint64_t place = self->awaited.tenant % ADMIT_TENANTS;
+    self->admitted = &self->admitter->tenants[place];
+    enum apm_err err = keep_pace(self);
+    if (err == APM_OK)
+        err = check_values(self, &room);
+    uint64_t n_late = room_usage_of(state, self->report->space, key).count;
+    if (!key_eq(&claim->origin, key))
+        n_late += room_usage_of(state, self->report->space, &claim->origin).count;
+    if (err != APM_OK || !tables_are_good(state->tables))
+        return err;
+    self->admitted->unwritten += room.of_share;
+    merged_emit(
+        state,
+        (struct to_loop){
+            .kind = TO_LOOP_ADMITTED,
+            .admitted = {self->request->ticket, {place, room.of_share}, n_late, record->claim}});
+    return APM_OK;
+}
+
+static enum apm_err admit(struct admission *self)
+{
+    const struct blobs *payers = &self->request->payers;
+    struct span payer = {NULL, 0};
+    size_t cursor = 0;
+
+    if (self->state->is_changing || (payers->n > 0 && !self->state->slicer.merge.is_lawful))
+        return delay(self, REQUEST_PARKED, MERGED_CHANGING_TEXT);
+    enum apm_err err = self->report->items.n == 0 ? check_report(self) : APM_OK;
+    if (err != APM_OK)
+        return err;
+    (void)blobs_next(payers, &cursor, &payer);
+    do
+        err = admit_with(self, payer);
+    while (err != APM_OK && self->step == REQUEST_ENDED && blobs_next(payers, &cursor, &payer));
+    return err;
+}
+
+enum request_step admit_report(struct admitter *admitter, struct request *request)
 {
     struct merged_state *state = admitter->state;
-    const uint64_t own = request->relay.quota;
     struct admission self = {.admitter = admitter,
-                             .quota =
-                                 own != 0 && own < state->config.quota ? own : state->config.quota};
-    enum apm_err err = state->is_loaded ? check(&self, request->relay.report) : APM_OK;
+                             .state = state,
+                             .request = request,
+                             .report = &request->checked.report,
+                             .step = REQUEST_ENDED};
+    const bool is_usable = state->is_loaded || state->is_changing;
+    enum apm_err err = is_usable ? admit(&self) : APM_OK;
 
-    if (!state->is_loaded || !tables_are_good(state->tables))
+    if (!is_usable || !tables_are_good(state->tables))
         err = explain(&self.detail, APM_ERR_DB_UNREACHABLE, "this node's database does not answer");
-    if (err != APM_OK) {
+    else if (self.step != REQUEST_ENDED && clock_mono_ms() < request->came_ms + PATIENCE_MS)
+        return self.step;
+    if (err != APM_OK)
         request_reply_error(&state->host, request, err, self.detail.text);
-        return;
-    }
-    admitter->flying[self.account] += self.room;
-    merged_emit(state, (struct to_loop){
-                           .kind = TO_LOOP_ADMITTED,
-                           .admitted = {request->ticket, {self.account, self.room}, self.n_late}});
+    return REQUEST_ENDED;
 }
 
-void admit_written(struct admitter *admitter, const struct reservation *reservation)
+void admit_written(struct admitter *admitter, const struct written_report *written)
 {
-    admitter->flying[reservation->account] -= reservation->room;
-    admitter->unmerged[reservation->account] += reservation->room;
+    struct admitted_room *admitted = &admitter->tenants[written->reservation.account];
+
+    admitted->unwritten -= written->reservation.room;
+    admitted->unread += written->reservation.room;
+    admitter->state->is_short_of_room |= written->lacked_room;
 }

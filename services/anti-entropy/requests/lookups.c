@@ -7,6 +7,7 @@
 #include "common/platform/proof/proof.h"
 #include "common/pure/base/hash.h"
 #include "services/anti-entropy/requests/values.h"
+#include "common/platform/os/log.h"
 
 #define SIDES_BYTES_MAX (64u * KIB)
 #define CONFLICTS_AT_ONCE 256u
@@ -81,7 +82,7 @@ enum apm_err lookup_conflicts(struct reading *reading)
 static bool add_late(void *context, const struct table_row *row,
                      const struct wire_state_entry *entry)
 {
-    static const char *const names[REPORT_OPS] = {"put", "add", "remove"};
+    static const char *const names[REPORT_OPS] = {"put", "add", "remove", "add"};
     struct reading *reading = context;
 
     if (reading_is_full(reading)) {
@@ -91,6 +92,10 @@ static bool add_late(void *context, const struct table_row *row,
     if (reading->kind.size == 0 || span_eq(reading->kind, entry->kind)) {
         json_t *late = entry_json(entry);
         json_object_set_new(late, "op", json_string(names[entry->op % REPORT_OPS]));
+        const bool is_removed = span_eq(entry->seen, log_text(ENTRY_LOST_TO_REMOVAL));
+        json_object_set_new(late, "reason", json_string(is_removed ? "removed" : "horizon"));
+        if (entry->op == REPORT_SUBTRACT)
+            json_object_set_new(late, "value", json_integer(-(json_int_t)entry->total));
         reading_add(reading, late);
     }
     return true;

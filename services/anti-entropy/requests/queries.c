@@ -10,13 +10,12 @@
 #include "common/platform/service/admin.h"
 #include "common/platform/service/admin_json.h"
 #include "common/pure/base/hash.h"
-#include "services/anti-entropy/merged/live.h"
+#include "services/anti-entropy/merged/awaited.h"
 #include "services/anti-entropy/requests/lookups.h"
 #include "services/anti-entropy/requests/proofs.h"
 #include "services/anti-entropy/requests/values.h"
 
 #define PAGE_VALUES_MAX 1000u
-#define MERGE_MS 100u
 /* So long a query waits for a state that is being loaded, merged or fetched. */
 #define PATIENCE_MS 3000u
 
@@ -85,21 +84,33 @@ static enum apm_err read_state(struct reading *reading)
 }
 
 /* Returns why the state cannot be read now, or NULL. */
-static const char *prepare(struct queries *queries)
+static const char *find_hindrance(const struct queries *queries)
 {
-    struct merged_state *state = queries->state;
-    const char *hindrance = follower_hindrance(queries->follower);
+    const struct merged_state *state = queries->state;
 
+    if (state->is_changing)
+        return MERGED_CHANGING_TEXT;
     if (!state->is_loaded || !tables_are_good(state->tables))
         return "this node's database does not answer";
-    if (hindrance != NULL)
-        return hindrance;
-    return live_merge(state, MERGE_MS)
-               ? NULL
-               : "this node is still merging its stored observations: see apm2 sync status";
+    return follower_hindrance(queries->follower);
 }
 
-bool queries_answer(struct queries *queries, struct request *request)
+static bool merge_awaited(struct merged_state *state, struct request *request)
+{
+    const struct span id = log_text(json_text(request->args, "id"));
+    const struct span bound = id.size > 0 ? id : log_text(json_text(request->args, "prefix"));
+
+    /* A watch that waits wants news at once. */
+    if (request->seen != 0 && state->merge_ms > 1)
+        state->merge_ms = 1;
+    return awaited_merge(state,
+                         &(struct awaited){.space = log_text(json_text(request->args, "namespace")),
+                                           .ids = {bound, bound, id.size == 0},
+                                           .came_ms = request->came_ms,
+                                           .serial = &request->serial});
+}
+
+enum request_step queries_answer(struct queries *queries, struct request *request)
 {
     struct merged_state *state = queries->state;
 
@@ -113,7 +124,10 @@ bool queries_answer(struct queries *queries, struct request *request)
                               .args = request->args,
                               .answer = json_object(),
                               .list = json_array()};
-    const char *hindrance = prepare(queries);
+    const char *hindrance = find_hindrance(queries);
+    const bool is_merging = hindrance == NULL && !merge_awaited(state, request);
+    if (is_merging)
+        hindrance = "this node is still merging its stored observations: see apm2 sync status";
     const bool was_damaged = state->live.is_damaged;
     state->live.is_damaged = false;
     enum apm_err err = hindrance == NULL ? read_state(&reading) : APM_OK;
@@ -124,7 +138,9 @@ bool queries_answer(struct queries *queries, struct request *request)
         err = explain(&reading.detail,
                       tables_are_good(state->tables) ? APM_ERR_BUSY : APM_ERR_DB_UNREACHABLE, "%s",
                       hindrance);
-        reading.waits = clock_mono_ms() < request->came_ms + PATIENCE_MS;
+        reading.waits = clock_mono_ms() < request->tried_ms + PATIENCE_MS;
+    } else {
+        request->tried_ms = clock_mono_ms();
     }
     char *text = err == APM_OK && !reading.waits ? json_show(reading.answer, JSON_COMPACT) : NULL;
     if (text != NULL && strlen(text) > JSON_BYTES_MAX)
@@ -137,5 +153,7 @@ bool queries_answer(struct queries *queries, struct request *request)
     free(text);
     json_decref(reading.answer);
     json_decref(reading.list);
-    return !reading.waits;
+    if (!reading.waits)
+        return REQUEST_ENDED;
+    return is_merging ? REQUEST_UNFINISHED : REQUEST_PARKED;
 }

@@ -15,7 +15,6 @@ struct queries {
     struct changes changes;
 };
 
-/* Returns false if the request waits, and has to be given again. */
-bool queries_answer(struct queries *queries, struct request *request);
+enum request_step queries_answer(struct queries *queries, struct request *request);
 
 #endif

@@ -13,10 +13,9 @@ struct request *request_new(const struct client_request *message)
     struct request *request = mem_new(1, sizeof(*request) + size);
 
     request->ticket = message->ticket;
-    request->came_ms = clock_mono_ms();
+    request->came_ms = request->tried_ms = clock_mono_ms();
     memcpy(request->frame, message->frame.data, size);
-    MUST(wire_decode_as(WIRE_observe_relay, span_of(request->frame, size), &request->relay) ==
-         WIRE_OK);
+    MUST(client_request_decode(span_of(request->frame, size), &request->relay, &request->payers));
     return request;
 }
 

@@ -8,13 +8,24 @@
 
 #include "services/anti-entropy/merged/merged.h"
 
+/* What an attempt at a request has led to. */
+enum request_step {
+    REQUEST_ENDED,
+    REQUEST_UNFINISHED, /* it has work to do in its next turn */
+    REQUEST_PARKED,     /* it waits for something else */
+};
+
 struct request {
     struct request *next;
     uint64_t ticket;
     struct wire_observe_relay relay;
-    json_t *args; /* of a query, once they are parsed */
+    struct blobs payers;    /* of a report under the rules 5 */
+    struct carried checked; /* a report, once it is decoded */
+    uint64_t serial;        /* for merged/awaited.h */
+    json_t *args;           /* of a query, once they are parsed */
     uint64_t came_ms;
-    uint64_t seen; /* while it waits: the number of the last change or anchor, plus one */
+    uint64_t tried_ms; /* when it came, or last read the state */
+    uint64_t seen;     /* while it waits: the number of the last change or anchor, plus one */
     uint8_t frame[];
 };
 

@@ -3,8 +3,24 @@
 #include <stdlib.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
 
-#define SERVING_MS 100u
+#define SERVING_MS 2u
+#define RUNNING_MAX 8u
+
+struct request_list {
+    struct request *first, *last;
+};
+
+struct tenant_requests {
+    struct tenant_requests *next;
+    uint64_t tenant;
+    /* New requests alternate with those that are tried again. */
+    struct request_list fresh, unfinished, woken, parked;
+    uint32_t next_list;
+    uint64_t woken_ms, wake_ms;
+    bool is_running;
+};
 
 static void append(struct request_list *list, struct request *request)
 {
@@ -13,72 +29,120 @@ static void append(struct request_list *list, struct request *request)
     list->last = request;
 }
 
-/* The one behind `before`, or the first. */
-static struct request *take_out(struct request_list *list, struct request *before)
+static struct request *take_first(struct request_list *list)
 {
-    struct request **link = before != NULL ? &before->next : &list->first, *request = *link;
+    struct request *request = list->first;
 
-    *link = request->next;
-    if (list->last == request)
-        list->last = before;
+    list->first = request->next;
     return request;
 }
 
-static void answer(struct requests *requests, struct request *request)
+static struct tenant_requests **link_to(struct requests *requests, uint64_t tenant)
 {
-    const bool is_report = request->relay.report.size > 0;
+    struct tenant_requests **link = &requests->tenants;
 
-    if (is_report)
-        admit_report(requests->admitter, request);
-    if (is_report || queries_answer(requests->queries, request))
-        request_destroy(request);
-    else
-        append(&requests->parked, request);
+    while (*link != NULL && (*link)->tenant != tenant)
+        link = &(*link)->next;
+    return link;
 }
 
-/* Tenants take turns, in the order of their numbers. */
-static struct request *next_request(struct requests *requests)
-{
-    struct request *best = requests->waiting.first, *before = NULL;
-
-    for (struct request *at = best; at->next != NULL; at = at->next) {
-        if (at->next->relay.tenant - requests->last_tenant - 1 <
-            best->relay.tenant - requests->last_tenant - 1) {
-            before = at;
-            best = at->next;
-        }
-    }
-    requests->last_tenant = best->relay.tenant;
-    return take_out(&requests->waiting, before);
-}
-
-void requests_serve(struct requests *requests)
-{
-    const uint64_t began_ms = clock_mono_ms();
-
-    while (requests->waiting.first != NULL && clock_mono_ms() < began_ms + SERVING_MS)
-        answer(requests, next_request(requests));
-    const uint64_t served_ms = clock_mono_ms();
-    if (served_ms < requests->next_pass_ms)
-        return;
-    struct request_list parked = requests->parked;
-    for (requests->parked.first = NULL; parked.first != NULL;)
-        answer(requests, take_out(&parked, NULL));
-    /* Pause for as long as this pass took, so that parked requests use at most half of the thread.
-     */
-    const uint64_t ended_ms = clock_mono_ms(), pass_ms = ended_ms - served_ms;
-    requests->next_pass_ms = ended_ms + pass_ms + REQUESTS_PARKED_MS;
-}
-
+/* A tenant without requests has not had a turn for longest, so it goes first. It cannot do so twice
+ * in one round, because requests are added only between calls of requests_serve. */
 void requests_add(struct requests *requests, const struct client_request *message)
 {
-    append(&requests->waiting, request_new(message));
+    struct request *request = request_new(message);
+    struct tenant_requests *own = *link_to(requests, request->relay.tenant);
+
+    if (own == NULL) {
+        own = mem_new(1, sizeof(*own));
+        *own = (struct tenant_requests){.next = requests->tenants, .tenant = request->relay.tenant};
+        requests->tenants = own;
+    }
+    append(&own->fresh, request);
+}
+
+static bool is_ready(struct tenant_requests *own, uint64_t now_ms)
+{
+    if (own->is_running)
+        return false;
+    if (own->woken.first == NULL && own->parked.first != NULL && now_ms >= own->wake_ms) {
+        own->woken = own->parked;
+        own->parked.first = NULL;
+        own->woken_ms = now_ms;
+    }
+    return own->fresh.first != NULL || own->unfinished.first != NULL || own->woken.first != NULL;
+}
+
+static void take_turn(struct requests *requests, struct tenant_requests *own)
+{
+    struct request_list *const lists[] = {&own->fresh, &own->unfinished, &own->woken}, *list;
+
+    do
+        list = lists[own->next_list++ % N_ELEMENTS(lists)];
+    while (list->first == NULL);
+    struct request *request = take_first(list);
+    own->is_running = true;
+    requests->n_running++;
+    const enum request_step step = request->relay.report.size > 0
+                                       ? admit_report(requests->admitter, request)
+                                       : queries_answer(requests->queries, request);
+    requests->n_running--;
+    own->is_running = false;
+    if (step == REQUEST_ENDED)
+        request_destroy(request);
+    else
+        append(step == REQUEST_PARKED ? &own->parked : &own->unfinished, request);
+    /* Pause for as long as the pass took, so that parked requests use at most half of the turns. */
+    const uint64_t now_ms = clock_mono_ms();
+    if (list == &own->woken)
+        own->wake_ms = now_ms + (now_ms - own->woken_ms) + REQUESTS_PARKED_MS;
+    *link_to(requests, own->tenant) = own->next;
+    own->next = NULL;
+    if (is_ready(own, now_ms) || own->parked.first != NULL)
+        *link_to(requests, own->tenant) = own;
+    else
+        free(own);
+}
+
+/* Returns how many tenants are ready. */
+static uint32_t survey(struct requests *requests, struct tenant_requests **ret_first)
+{
+    const uint64_t now_ms = clock_mono_ms();
+    uint32_t n = 0;
+
+    requests->has_parked = false;
+    for (struct tenant_requests *at = requests->tenants; at != NULL; at = at->next) {
+        if (is_ready(at, now_ms) && n++ == 0)
+            *ret_first = at;
+        requests->has_parked |= at->parked.first != NULL;
+    }
+    requests->has_ready = n > 0;
+    return n;
+}
+
+/* Each tenant that is ready gets at least one turn. */
+void requests_serve(struct requests *requests)
+{
+    const uint64_t until_ms = clock_mono_ms() + SERVING_MS;
+    struct tenant_requests *first = NULL;
+    const uint32_t n_ready = survey(requests, &first);
+
+    for (uint32_t n = 0; requests->n_running < RUNNING_MAX && survey(requests, &first) > 0 &&
+                         (n < n_ready || clock_mono_ms() < until_ms);
+         n++)
+        take_turn(requests, first);
 }
 
 void requests_release(struct requests *requests)
 {
-    while (requests->waiting.first != NULL)
-        request_destroy(take_out(&requests->waiting, NULL));
-    while (requests->parked.first != NULL)
-        request_destroy(take_out(&requests->parked, NULL));
+    while (requests->tenants != NULL) {
+        struct tenant_requests *own = requests->tenants;
+        struct request_list *const lists[] = {&own->fresh, &own->unfinished, &own->woken,
+                                              &own->parked};
+        for (size_t i = 0; i < N_ELEMENTS(lists); i++)
+            while (lists[i]->first != NULL)
+                request_destroy(take_first(lists[i]));
+        requests->tenants = own->next;
+        free(own);
+    }
 }

@@ -1,27 +1,26 @@
 /*
- * requests - the queue of clients' requests on the worker. Tenants take turns, and a query that has
- * to wait is parked and tried again.
+ * requests - the queues of clients' requests on the worker.
+ *
+ * Tenants take turns, and a turn is one attempt at one request: about a slice of work. A request
+ * that needs more gets further turns, and one that waits for something else is parked and tried
+ * again. During a long read, the other tenants are served between its pages.
  */
-#ifndef APM2_ANTI_ENTROPY_REQUESTS_H
-#define APM2_ANTI_ENTROPY_REQUESTS_H
+#ifndef APM2_REQUESTS_REQUESTS_H
+#define APM2_REQUESTS_REQUESTS_H
 
 #include "services/anti-entropy/requests/admit.h"
 #include "services/anti-entropy/requests/queries.h"
 
 #define REQUESTS_PARKED_MS 25u
 
-struct request_list {
-    struct request *first, *last;
-};
-
 struct requests {
     /* Borrowed. */
     struct admitter *admitter;
     struct queries *queries;
 
-    struct request_list waiting, parked;
-    uint64_t last_tenant;
-    uint64_t next_pass_ms; /* over the parked ones */
+    struct tenant_requests *tenants; /* in turn; each has a request */
+    uint32_t n_running;              /* more than one between the pages of a long read */
+    bool has_ready, has_parked;      /* after requests_serve */
 };
 
 void requests_add(struct requests *requests, const struct client_request *message);

@@ -29,7 +29,8 @@ struct tally {
     struct kept_entry with_file; /* the newest */
     json_t *members, *defects, *versions;
     size_t n_bytes;
-    uint64_t total, anchor;
+    uint64_t total, decreases, anchor;
+    uint64_t newest_stamp;
 };
 
 static void keep(struct kept_entry *kept, struct span bytes)
@@ -42,9 +43,15 @@ static void keep(struct kept_entry *kept, struct span bytes)
 
 static bool is_older(const struct wire_state_entry *a, const struct wire_state_entry *b)
 {
-    return fold_age_cmp(
-               &(struct fold_version){.place = a->place, .hlc = a->stamp, .id = a->source},
-               &(struct fold_version){.place = b->place, .hlc = b->stamp, .id = b->source}) < 0;
+    return entry_age_cmp(a, b) < 0;
+}
+
+/* Under the rules 5, the first row of once: is its value. */
+static bool replaces_shown(const struct tally *tally, const struct wire_state_entry *entry)
+{
+    if (tally->rule != FOLD_ONCE)
+        return is_older(entry, &tally->shown.is);
+    return !tally->reading->state->live.is_lawful && entry_beats(entry, &tally->shown.is);
 }
 
 static json_t *measured(struct tally *tally, json_t *json)
@@ -63,15 +70,16 @@ static void end_slot(struct tally *tally)
         return;
     const struct hash slot = entry_slot(best);
     const struct hash_text name = hash_to_text(&slot);
-    if (is_first || (tally->rule == FOLD_ONCE ? entry_beats(best, &tally->shown.is)
-                                              : is_older(best, &tally->shown.is)))
+    if (is_first || replaces_shown(tally, best))
         keep(&tally->shown, buf_span(&tally->best.bytes));
     if (best->file.size > 0 &&
+        (tally->rule != FOLD_ONCE || span_eq(best->value, tally->shown.is.value)) &&
         (tally->with_file.bytes.size == 0 || is_older(&tally->with_file.is, best)))
         keep(&tally->with_file, buf_span(&tally->best.bytes));
     if (is_first || best->anchor == 0 || (tally->anchor != 0 && best->anchor > tally->anchor))
         tally->anchor = best->anchor;
-    tally->total = entry_sum(tally->total, best->total);
+    uint64_t *sum = best->op == REPORT_SUBTRACT ? &tally->decreases : &tally->total;
+    *sum = entry_sum(*sum, best->total);
     tally->n_records += best->writer != 0;
     if (tally->rule == FOLD_SET)
         json_array_append_new(tally->members, measured(tally, entry_value_json(best)));
@@ -89,13 +97,22 @@ static json_t *describe(const struct tally *tally)
 {
     const struct wire_state_entry *shown = &tally->shown.is;
     const struct wire_state_entry *file =
-        tally->rule == FOLD_SET && tally->with_file.bytes.size > 0 ? &tally->with_file.is : shown;
+        tally->with_file.bytes.size > 0 &&
+                (tally->rule == FOLD_SET || span_eq(tally->with_file.is.value, shown->value))
+            ? &tally->with_file.is
+            : shown;
     json_t *value = entry_json(shown), *defects = json_array();
 
     if (tally->rule == FOLD_SET)
         json_object_set(value, "value", tally->members);
     if (tally->rule == FOLD_COUNTER)
-        json_object_set_new(value, "value", json_integer((json_int_t)tally->total));
+        json_object_set_new(value, "value",
+                            json_integer((json_int_t)tally->total - (json_int_t)tally->decreases));
+    if (tally->decreases > 0)
+        json_object_update_new(value, json_pack("{s:I, s:I}", "increases", (json_int_t)tally->total,
+                                                "decreases", (json_int_t)tally->decreases));
+    json_object_set_new(value, "updated_ms",
+                        json_integer((json_int_t)feed_hlc_ms(tally->newest_stamp)));
     for (void *at = json_object_iter(tally->defects); at != NULL;
          at = json_object_iter_next(tally->defects, at)) {
         const struct hash own = entry_slot(shown);
@@ -136,7 +153,7 @@ static void end_object(struct tally *tally, bool is_partial)
     buf_release(&tally->best.bytes);
     buf_release(&tally->shown.bytes);
     buf_release(&tally->with_file.bytes);
-    tally->n_bytes = tally->total = 0;
+    tally->n_bytes = tally->total = tally->decreases = tally->newest_stamp = 0;
 }
 
 static bool stop_at(struct tally *tally, struct span key)
@@ -180,6 +197,8 @@ static bool take_entry(void *context, const struct table_row *row,
         }
     }
     tally->n_records += entry->count;
+    if (part != PART_UNUSABLE && entry_newest_stamp(entry) > tally->newest_stamp)
+        tally->newest_stamp = entry_newest_stamp(entry);
     if (part == PART_UNUSABLE)
         tally->n_unusable += entry->count;
     else if (tally->best.bytes.size == 0 || entry_beats(entry, &tally->best.is))
@@ -235,6 +254,7 @@ json_t *values_of(struct reading *reading, struct span object)
         fold_rule_of(tally.shown.is.kind) == FOLD_LWW &&
         cache_get(live, entry_key_span(&key), &tally.shown.is)) {
         tally.anchor = tally.shown.is.anchor;
+        tally.newest_stamp = tally.shown.is.stamp;
         return describe(&tally);
     }
     key.size--;

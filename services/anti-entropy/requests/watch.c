@@ -60,12 +60,15 @@ static uint64_t read_changes(struct reading *reading, uint64_t at)
     json_t *told = json_object();
 
     for (; at < changes->n; at++) {
-        const struct span object = buf_span(&changes->objects[at % WATCH_CHANGES]);
+        struct span object = buf_span(&changes->objects[at % WATCH_CHANGES]);
         if (!reading_wants(reading, object) ||
             json_object_getn(told, (const char *)object.data, object.size) != NULL)
             continue;
         if (reading_is_full(reading))
             break;
+        struct entry_key copy; /* the ring may turn while a large object is read */
+        entry_key_set(&copy, object);
+        object = entry_key_span(&copy);
         json_t *value = values_of(reading, object);
         reading_add(reading, value != NULL ? value : removal_of(object));
         json_object_setn_new_nocheck(told, (const char *)object.data, object.size, json_true());

@@ -107,9 +107,9 @@ static struct store_winner winner_of(const struct db_rows *rows, uint32_t row)
     struct wire_state_entry entry;
 
     if (wire_decode_as(WIRE_state_entry, db_get_bytes(rows, row, 3), &entry) != WIRE_OK ||
-        (entry.place <= recorded.place && fold_rule_of(entry.kind) != FOLD_ONCE))
+        (entry_place(&entry) <= recorded.place && fold_rule_of(entry.kind) != FOLD_ONCE))
         return recorded;
-    return (struct store_winner){entry.source, entry.place, mark_of(entry.value)};
+    return (struct store_winner){entry.source, entry_place(&entry), mark_of(entry.value)};
 }
 
 static void on_winners(void *context, enum apm_err err, const struct db_rows *rows)

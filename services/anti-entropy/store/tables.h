@@ -21,12 +21,14 @@ struct table_row {
     struct hash leaf;
     uint64_t number; /* of an entry its layer, unless the function says otherwise */
     uint64_t bucket;
+    uint32_t prefix; /* its index, from tables_scan_prefixes */
 };
 
 struct table_rows {
     uint32_t n;
     struct table_row *at;
     void *owner;
+    bool has_more; /* a scan has ended because its page is full */
 };
 void table_rows_release(struct table_rows *rows);
 
@@ -45,6 +47,13 @@ struct table_rows tables_get(struct tables *tables, enum layer layer, const stru
 /* A page of the keys from `from` to below `to`. */
 struct table_rows tables_scan(struct tables *tables, enum layer layer, struct span from,
                               struct span to);
+/* The keys that begin with `prefix`, from `from` on. */
+struct table_prefix {
+    struct span prefix, from;
+};
+/* One page, of one prefix after the other. */
+struct table_rows tables_scan_prefixes(struct tables *tables, enum layer layer,
+                                       const struct table_prefix *prefixes, uint32_t n);
 /* All leaves, by bucket and key, without deletions. `number` is the size of key and entry. */
 struct table_rows tables_leaves(struct tables *tables, enum layer layer, const uint32_t *buckets,
                                 uint32_t n);
@@ -56,8 +65,11 @@ void tables_put(struct tables *tables, enum layer layer, const struct table_row 
 void tables_clear(struct tables *tables, enum layer layer);
 /* Makes the bucket empty in DRAFT. */
 void tables_blank(struct tables *tables, uint32_t bucket);
-/* DRAFT becomes BASE, and LIVE is cleared. */
+/* Clears LIVE, and begins to make DRAFT part of BASE. From now on, reads of entries and leaves
+ * treat it as that, and tables_commit does nothing, until tables_adopt_buckets has moved the last
+ * bucket. */
 void tables_adopt(struct tables *tables, uint64_t number, struct span manifest);
+void tables_adopt_buckets(struct tables *tables, uint32_t from, uint32_t below);
 struct table_rows tables_manifest(struct tables *tables);
 
 /* ---- feeds ---- */

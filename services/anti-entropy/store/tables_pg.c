@@ -22,7 +22,7 @@
 struct tables {
     struct db_console *console;
     const uint64_t *fence;
-    bool has_failed, is_writing;
+    bool has_failed, is_writing, is_adopting;
     struct error_detail detail;
 };
 
@@ -90,7 +90,7 @@ struct table_rows tables_read(struct tables *tables, struct db_query query)
     if (tables->has_failed)
         return (struct table_rows){.n = 0};
     const uint32_t n = db_rows_n(got), n_columns = db_rows_columns(got);
-    struct table_rows rows = {n, mem_new(n + 1, sizeof(*rows.at)), got};
+    struct table_rows rows = {n, mem_new(n + 1, sizeof(*rows.at)), got, false};
     for (uint32_t i = 0; i < n; i++) {
         struct table_row *row = &rows.at[i];
         row->key = db_get_bytes(got, i, 0);
@@ -100,6 +100,7 @@ struct table_rows tables_read(struct tables *tables, struct db_query query)
             row->leaf = db_get_hash(got, i, 2);
         row->number = n_columns > 3 ? db_get_u64(got, i, 3) : 0;
         row->bucket = n_columns > 4 ? db_get_u64(got, i, 4) : 0;
+        row->prefix = n_columns > 5 ? (uint32_t)db_get_u64(got, i, 5) : 0;
     }
     return rows;
 }
@@ -127,6 +128,8 @@ void tables_write(struct tables *tables, struct db_query query)
 
 void tables_commit(struct tables *tables)
 {
+    if (tables->is_adopting)
+        return;
     if (tables->is_writing && !tables->has_failed)
         tables->has_failed = db_console_commit(tables->console, &tables->detail) != APM_OK;
     tables->is_writing = false;
@@ -181,19 +184,36 @@ static struct table_rows change_rows(struct tables *tables, const char *sql,
 
 /* ---- entries ---- */
 
+/* The lowest layer that belongs to the anchored state. */
+static struct db_param base_layer(const struct tables *tables)
+{
+    return db_u64(tables->is_adopting ? LAYER_DRAFT : LAYER_BASE);
+}
+
+/* The limits are those of PAGE. */
+static struct table_rows as_page(struct table_rows rows)
+{
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < rows.n; i++)
+        size += rows.at[i].bytes.size;
+    rows.has_more = rows.n == 512 || size >= 256u * KIB;
+    return rows;
+}
+
 struct table_rows tables_get(struct tables *tables, enum layer layer, const struct span *keys,
                              uint32_t n)
 {
     static const char sql[] =
         "SELECT DISTINCT ON (key) " ENTRY " FROM feed_state WHERE key = ANY ($1::bytea[]) AND "
-        "layer + 0 IN ($2::bigint, 3) ORDER BY key, layer";
+        "layer + 0 IN ($2::bigint, $3::bigint, 3) ORDER BY key, layer";
     struct db_array array;
 
     db_array_init(&array, DB_OF_BYTES);
     for (uint32_t i = 0; i < n; i++)
         db_array_add(&array, keys[i]);
-    const struct table_rows rows =
-        tables_read(tables, TABLES_SQL(sql, db_array_param(&array), db_u64(layer)));
+    const struct table_rows rows = tables_read(
+        tables, TABLES_SQL(sql, db_array_param(&array), db_u64(layer), base_layer(tables)));
     db_array_release(&array);
     return rows;
 }
@@ -204,9 +224,40 @@ struct table_rows tables_scan(struct tables *tables, enum layer layer, struct sp
     static const char sql[] =
         PAGE(ENTRY, "entry", "key",
              "SELECT DISTINCT ON (key) * FROM feed_state WHERE key >= $1::bytea AND key < "
-             "$2::bytea AND layer + 0 IN ($3::bigint, 3) ORDER BY key, layer");
+             "$2::bytea AND layer + 0 IN ($3::bigint, $4::bigint, 3) ORDER BY key, layer");
 
-    return tables_read(tables, TABLES_SQL(sql, db_bytes(from), db_bytes(to), db_u64(layer)));
+    return as_page(tables_read(
+        tables, TABLES_SQL(sql, db_bytes(from), db_bytes(to), db_u64(layer), base_layer(tables))));
+}
+
+/* A lateral join is a nested loop, so the rows come by prefix and key, and the limit ends it. */
+struct table_rows tables_scan_prefixes(struct tables *tables, enum layer layer,
+                                       const struct table_prefix *prefixes, uint32_t n)
+{
+    static const char sql[] =
+        "SELECT " ENTRY
+        ", i - 1 FROM (SELECT *, sum(octet_length(entry)) OVER (ROWS UNBOUNDED PRECEDING) - "
+        "octet_length(entry) AS before FROM (SELECT s.*, i FROM unnest($1::bytea[], $2::bytea[]) "
+        "WITH ORDINALITY AS p (low, high, i), LATERAL (SELECT DISTINCT ON (key) * FROM feed_state "
+        "WHERE key >= low AND key < high AND layer + 0 IN ($3::bigint, $4::bigint, 3) ORDER BY "
+        "key, layer) AS s LIMIT 512) AS r) AS r WHERE before < 262144";
+    struct db_array lows, highs;
+    UNCLEARED struct entry_key high;
+
+    db_array_init(&lows, DB_OF_BYTES);
+    db_array_init(&highs, DB_OF_BYTES);
+    for (uint32_t i = 0; i < n; i++) {
+        entry_key_set(&high, prefixes[i].prefix);
+        entry_key_successor(&high);
+        db_array_add(&lows, prefixes[i].from);
+        db_array_add(&highs, entry_key_span(&high));
+    }
+    const struct table_rows rows =
+        tables_read(tables, TABLES_SQL(sql, db_array_param(&lows), db_array_param(&highs),
+                                       db_u64(layer), base_layer(tables)));
+    db_array_release(&lows);
+    db_array_release(&highs);
+    return as_page(rows);
 }
 
 static struct table_rows read_buckets(struct tables *tables, const char *sql,
@@ -234,7 +285,8 @@ struct table_rows tables_leaves(struct tables *tables, enum layer layer, const u
         "> 1 AND bucket = ANY ($1::bigint[]) AND layer + 0 >= $2::bigint ORDER BY bucket, key, "
         "layer) AS r WHERE size > 0 ORDER BY bucket, key";
 
-    return read_buckets(tables, sql, buckets, n, db_u64(layer));
+    return read_buckets(tables, sql, buckets, n,
+                        layer == LAYER_BASE ? base_layer(tables) : db_u64(layer));
 }
 
 struct table_rows tables_buckets(struct tables *tables, const uint32_t *buckets, uint32_t n,
@@ -295,11 +347,22 @@ void tables_adopt(struct tables *tables, uint64_t number, struct span manifest)
         "UPDATE SET number = excluded.number, bytes = excluded.bytes";
 
     tables_write(tables, TABLES_SQL(sql, db_u64(number), db_bytes(manifest)));
-    run(tables,
-        "SET LOCAL synchronous_commit = on; DELETE FROM feed_state WHERE layer + 0 = 3 AND key = "
-        "ANY (ARRAY(SELECT key FROM feed_state WHERE layer = 2 AND entry = '')); " PUT(
-            "3") "feed_state WHERE layer = 2 AND entry <> ''" OR_REPLACE
-                 "; DELETE FROM feed_state WHERE layer < 3");
+    run(tables, "SET LOCAL synchronous_commit = on");
+    tables_clear(tables, LAYER_LIVE);
+    tables->is_adopting = true;
+}
+
+/* The subquery hides the layer from the planner, so that it takes the index of buckets. */
+void tables_adopt_buckets(struct tables *tables, uint32_t from, uint32_t below)
+{
+    static const char sql[] =
+        "WITH moved AS (DELETE FROM feed_state WHERE layer > 1 AND bucket >= $1::bigint AND bucket "
+        "< $2::bigint AND layer = (SELECT 2) RETURNING *), gone AS (DELETE FROM feed_state WHERE "
+        "layer + 0 = 3 AND key = ANY (ARRAY(SELECT key FROM moved WHERE entry = ''))) " PUT(
+            "3") "moved WHERE entry <> ''" OR_REPLACE;
+
+    tables_write(tables, TABLES_SQL(sql, db_u64(from), db_u64(below)));
+    tables->is_adopting = below < ENTRY_BUCKETS;
 }
 
 struct table_rows tables_manifest(struct tables *tables)

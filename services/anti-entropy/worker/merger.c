@@ -4,7 +4,6 @@
 #include "services/anti-entropy/merged/base.h"
 #include "services/anti-entropy/merged/live.h"
 
-#define MERGE_SLICE_MS 200u
 #define BUSY_TURN_MS 50u
 #define IDLE_TURN_MS 1000u
 
@@ -12,6 +11,7 @@ void merger_init(struct merger *merger, struct merged_host host)
 {
     merger->state.host = host;
     merger->state.expiry_ms = UINT64_MAX;
+    merger->endorser.state = &merger->state;
     merger->follower.state = &merger->state;
     merger->anchorer.state = &merger->state;
     merger->anchorer.follower = &merger->follower;
@@ -24,7 +24,7 @@ void merger_load(struct merger *merger)
     follower_reset(&merger->follower);
     state->drafted_content = (struct hash){{0}};
     base_load(state);
-    live_load(state);
+    live_load(state, false);
     state->host.changed(state->host.context, span_of(NULL, 0));
     state->is_loaded = tables_are_good(state->tables);
 }
@@ -62,6 +62,8 @@ static void take_from_consensus(struct merger *merger, struct span frame)
         follower_news(&merger->follower, &message.anchor_news);
     else if (message.id == WIRE_anchor_pruned)
         follower_pruned(&merger->follower, &message.anchor_pruned);
+    else if (message.id == WIRE_claim_answer)
+        endorser_take(&merger->endorser, &message.claim_answer);
     else if (message.id == WIRE_anchor_vote)
         anchorer_signed(&merger->anchorer, &message.anchor_vote);
 }
@@ -111,9 +113,10 @@ uint64_t merger_turn(struct merger *merger)
     struct merged_state *state = &merger->state;
 
     align_feeds(state);
-    const bool is_due = (state->merge_ms != 0 && merged_now_ms(state) >= state->merge_ms) ||
-                        merged_wall_ms(state) >= state->held_due_ms;
-    const bool is_merged = !is_due || live_merge(state, MERGE_SLICE_MS);
+    if (live_needs_conversion(state))
+        live_rebuild(state);
+    const bool is_merged = !live_step(state);
+    const bool is_endorsing = endorser_turn(&merger->endorser);
     base_scrub(state, merger->follower.ledger.is.number > 0);
     if (state->config.has_anchors) {
         follower_turn(&merger->follower, anchorer_is_agreeing(&merger->anchorer));
@@ -121,7 +124,8 @@ uint64_t merger_turn(struct merger *merger)
     }
     if (!is_merged)
         return 0;
-    const bool is_busy = state->merge_ms != 0 || anchorer_is_agreeing(&merger->anchorer) ||
+    const bool is_busy = state->merge_ms != 0 || is_endorsing ||
+                         anchorer_is_agreeing(&merger->anchorer) ||
                          follower_is_busy(&merger->follower);
     return is_busy ? BUSY_TURN_MS : IDLE_TURN_MS;
 }

@@ -8,10 +8,12 @@
 #define APM2_ANTI_ENTROPY_MERGER_H
 
 #include "services/anti-entropy/anchor/anchorer.h"
+#include "services/anti-entropy/merged/endorser.h"
 
 /* Large: to be allocated as zeros. */
 struct merger {
     struct merged_state state;
+    struct endorser endorser;
     struct follower follower;
     struct anchorer anchorer;
 };

@@ -5,6 +5,7 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "services/anti-entropy/merged/live.h"
 
 #define RECONNECT_MS 300u
 
@@ -101,6 +102,16 @@ static void serve_clients(void *context)
     requests_serve(&worker->requests);
 }
 
+/* The live state keeps up during long work, too. */
+static void pause_work(void *context)
+{
+    struct worker *worker = context;
+
+    serve_clients(worker);
+    if (worker->merger.state.is_loaded && live_step(&worker->merger.state))
+        serve_clients(worker);
+}
+
 static void on_changed(void *worker, struct span key)
 {
     watch_changed(&((struct worker *)worker)->queries.changes, key);
@@ -129,11 +140,12 @@ static uint64_t next_turn_ms(const struct worker *worker, uint64_t wait_ms)
     const bool is_pruning = worker->pruner.due_ms < clock_mono_ms() + wait_ms &&
                             worker->pruner.pruned_ms + 1000 > clock_mono_ms();
 
-    if (worker->requests.waiting.first != NULL || worker->deferred != NULL)
+    if (worker->requests.has_ready || worker->deferred != NULL ||
+        (state->is_loaded && state->merge_ms == 1))
         return 0;
     if (wait_ms <= REQUESTS_PARKED_MS)
         return wait_ms;
-    if (worker->requests.parked.first != NULL)
+    if (worker->requests.has_parked)
         return state->merge_ms != 0 ? REQUESTS_PARKED_MS : 4 * REQUESTS_PARKED_MS;
     return state->is_loaded && (worker->merger.follower.is_importing || is_pruning)
                ? REQUESTS_PARKED_MS
@@ -158,6 +170,9 @@ uint64_t worker_turn(struct worker *worker)
         importer_turn(&worker->importer);
     }
     serve_clients(worker);
+    if (state->is_loaded && wait_ms > 0 && live_step(state))
+        wait_ms = 0; /* the requests have left work behind */
+    tables_commit(state->tables);
     return next_turn_ms(worker, wait_ms);
 }
 
@@ -175,7 +190,7 @@ struct worker *worker_new(struct channel *channel, const char *conninfo, const c
     worker->program = mem_printf("apm2-anti-entropy/%s", node);
     worker->deferred_end = &worker->deferred;
     merger_init(&worker->merger,
-                (struct merged_host){worker, emit, now_ms, wall_ms, serve_clients, on_changed});
+                (struct merged_host){worker, emit, now_ms, wall_ms, pause_work, on_changed});
     worker->importer = (struct importer){.state = state, .follower = follower};
     worker->pruner = (struct feed_pruner){.state = state};
     worker->summary = (struct summary){

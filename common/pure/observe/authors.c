@@ -1,0 +1,114 @@
+#include "common/pure/observe/authors.h"
+
+#include "common/pure/observe/claim.h"
+#include "common/pure/observe/merge_rows.h"
+
+static void key_of_origin(struct entry_key *key, struct span space, struct span actor)
+{
+    entry_key_usage(key, space, actor);
+    key->bytes[0] = RANGE_ORIGIN;
+}
+
+struct span authors_origin(const struct merge *merge, struct span space, struct span key)
+{
+    UNCLEARED struct entry_key at;
+    struct wire_state_entry row;
+
+    key_of_origin(&at, space, key);
+    (void)merge_get(merge, &at, &row);
+    return row.value;
+}
+
+/* A key keeps its origin, even if the ledger has forgotten the key and grants to it again. */
+static void count_confirmed(struct merge *merge, const struct wire_state_entry *claim_row,
+                            int64_t change)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_author_claim claim;
+    struct wire_state_entry row;
+
+    if (!claim_decode(claim_row->value, &claim))
+        return; /* the map has failed */
+    key_of_origin(&key, claim_row->space, span_of(claim.key.b, sizeof(claim.key.b)));
+    if (!merge_get(merge, &key, &row)) {
+        row.value = span_of(claim.origin.b, sizeof(claim.origin.b));
+        merge_put(merge, &key, &row);
+        merge->due_ms = 0; /* items may be waiting for it */
+    }
+    merge_count(merge, &key, 0, change);
+}
+
+static bool is_witness(const struct wire_state_entry *row, uint64_t mark)
+{
+    for (size_t i = 0; i < row->seen.size / sizeof(mark); i++)
+        if (mark_at(row->seen, i) == mark)
+            return true;
+    return false;
+}
+
+void authors_review(struct merge *merge, const struct entry_key *unconfirmed)
+{
+    struct entry_key key = *unconfirmed;
+    struct wire_state_entry row;
+
+    key.bytes[0] = RANGE_CLAIM;
+    (void)merge_get(merge, &key, &row);
+    if (row.seen.size / sizeof(uint64_t) < merge_witnesses_needed(merge) &&
+        !is_witness(&row, merge->self)) {
+        merge->has_unconfirmed = true;
+        return;
+    }
+    merge_put(merge, unconfirmed, NULL);
+    merge_charge_claim(merge, &row, false, -1);
+    merge_charge_claim(merge, &row, true, 1);
+    count_confirmed(merge, &row, 1);
+}
+
+void authors_witness(struct merge *merge, const struct wire_feed_record *record, struct span claim)
+{
+    uint8_t witnesses[VALIDATORS_MAX * sizeof(uint64_t)];
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry row, marker;
+
+    entry_key_numbered(&key, RANGE_CLAIM, record->space, claim_mark(claim));
+    struct entry_key unconfirmed = key;
+    unconfirmed.bytes[0] = RANGE_UNCONFIRMED;
+    merge_expect(merge, &unconfirmed);
+    if (!merge_get(merge, &key, &row)) {
+        row = (struct wire_state_entry){.space = record->space,
+                                        .carrier = record->author,
+                                        .stamp = feed_hlc(merge->now_ms, 0),
+                                        .value = claim};
+        merge_store(merge, &key, &row);
+        merge_put(merge, &unconfirmed, &row);
+    }
+    if (!merge_get(merge, &unconfirmed, &marker))
+        return;
+    const uint64_t mark = mark_of(record->author);
+    if (merge_is_validator(merge, mark) && !is_witness(&row, mark)) {
+        /* An unconfirmed claim has at most f witnesses, so there is room. */
+        const size_t n = row.seen.size / sizeof(mark);
+        for (size_t i = 0; i < n; i++)
+            mark_put(witnesses, i, mark_at(row.seen, i));
+        mark_put(witnesses, n, mark);
+        row.seen = span_of(witnesses, row.seen.size + sizeof(mark));
+        merge_put(merge, &key, &row);
+    }
+    authors_review(merge, &unconfirmed);
+}
+
+void authors_forget(struct merge *merge, struct span key, const struct wire_state_entry *row)
+{
+    UNCLEARED struct entry_key unconfirmed;
+    struct wire_state_entry marker;
+
+    if (row->total != 0 || row->count != 0)
+        return;
+    entry_key_set(&unconfirmed, key);
+    unconfirmed.bytes[0] = RANGE_UNCONFIRMED;
+    if (merge_get(merge, &unconfirmed, &marker))
+        merge_put(merge, &unconfirmed, NULL);
+    else
+        count_confirmed(merge, row, -1);
+    merge_drop(merge, key, row);
+}

@@ -1,0 +1,232 @@
+#include "common/pure/observe/merge_rows.h"
+
+#include "common/pure/cert/cert.h"
+#include "common/pure/observe/claim.h"
+
+/* A file is a row of its own, which is read alone. */
+#define FILE_WORK 16
+
+bool merge_get(const struct merge *merge, const struct entry_key *key,
+               struct wire_state_entry *ret_entry)
+{
+    *ret_entry = (struct wire_state_entry){.op = 0};
+    return merge->map.get(merge->map.context, entry_key_span(key), ret_entry);
+}
+
+void merge_put(const struct merge *merge, const struct entry_key *key,
+               const struct wire_state_entry *entry)
+{
+    merge->map.put(merge->map.context, entry_key_span(key), entry);
+}
+
+void merge_expect(const struct merge *merge, const struct entry_key *key)
+{
+    merge->map.expect(merge->map.context, entry_key_span(key));
+}
+
+void merge_count(const struct merge *merge, const struct entry_key *key, int64_t total,
+                 int64_t count)
+{
+    struct wire_state_entry row;
+
+    if (total == 0 && count == 0)
+        return;
+    (void)merge_get(merge, key, &row);
+    row.total += (uint64_t)total;
+    row.count += (uint64_t)count;
+    merge_put(merge, key, row.total == 0 && row.count == 0 ? NULL : &row);
+}
+
+/* ---- usage ---- */
+
+void merge_charge_claim(const struct merge *merge, const struct wire_state_entry *claim_row,
+                        bool is_confirmed, int64_t sign)
+{
+    const int64_t quota_bytes = sign * (int64_t)claim_row->total;
+    UNCLEARED struct entry_key key;
+    struct wire_author_claim claim;
+
+    if (!claim_decode(claim_row->value, &claim))
+        return; /* the map has failed */
+    if (!is_confirmed || claim_n_accounts(&claim) == 0) {
+        entry_key_usage(&key, claim_row->space, span_of(claim.key.b, sizeof(claim.key.b)));
+        merge_count(merge, &key, quota_bytes, 0);
+        return;
+    }
+    for (size_t i = 0; i < claim_n_accounts(&claim); i++) {
+        entry_key_numbered(&key, RANGE_ACCOUNT, claim_row->space, mark_at(claim.accounts, i));
+        merge_count(merge, &key, quota_bytes, sign * (int64_t)claim_row->count);
+    }
+}
+
+static void settle_claim(const struct merge *merge, const struct pending_charge *charge)
+{
+    struct wire_state_entry row, marker;
+    UNCLEARED struct entry_key key;
+
+    entry_key_numbered(&key, RANGE_CLAIM, span_of(charge->space, charge->space_size),
+                       charge->claim);
+    (void)merge_get(merge, &key, &row);
+    row.total += (uint64_t)charge->quota_bytes;
+    row.count += (uint64_t)charge->other_bytes;
+    merge_put(merge, &key, &row);
+    key.bytes[0] = RANGE_UNCONFIRMED;
+    row.total = (uint64_t)charge->quota_bytes;
+    row.count = (uint64_t)charge->other_bytes;
+    merge_charge_claim(merge, &row, !merge_get(merge, &key, &marker), 1);
+}
+
+void merge_write_charges(struct merge *merge)
+{
+    UNCLEARED struct entry_key key;
+
+    while (merge->n_charges > 0) {
+        const struct pending_charge *charge = &merge->charges[--merge->n_charges];
+        entry_key_usage(&key, span_of(charge->carrier, charge->carrier_size), span_of(NULL, 0));
+        merge_count(merge, &key, charge->quota_bytes + charge->other_bytes, charge->n_late);
+        entry_key_usage(&key, span_of(charge->space, charge->space_size),
+                        span_of(charge->actor, charge->actor_size));
+        if (charge->actor_size > 0)
+            merge_count(merge, &key, charge->claim == 0 ? charge->quota_bytes : 0, charge->n_late);
+        if (charge->claim != 0 && (charge->quota_bytes != 0 || charge->other_bytes != 0))
+            settle_claim(merge, charge);
+    }
+}
+
+static size_t copy(uint8_t *out, struct span bytes)
+{
+    if (bytes.size > 0)
+        memcpy(out, bytes.data, bytes.size);
+    return bytes.size;
+}
+
+/* A shared sum shows no author, but the author of its newest amount pays for it. */
+static struct pending_charge *find_charge(struct merge *merge, const struct wire_state_entry *entry)
+{
+    struct wire_sum_state payer = {.actor = entry->actor, .carrier = entry->carrier};
+
+    if (entry->carrier.size == 0)
+        (void)wire_decode_as(WIRE_sum_state, entry->seen, &payer);
+    for (uint32_t i = 0; i < merge->n_charges; i++) {
+        struct pending_charge *charge = &merge->charges[i];
+        if (charge->claim == entry_claim_mark(entry) &&
+            span_eq(span_of(charge->carrier, charge->carrier_size), payer.carrier) &&
+            span_eq(span_of(charge->actor, charge->actor_size), payer.actor) &&
+            span_eq(span_of(charge->space, charge->space_size), entry->space))
+            return charge;
+    }
+    if (merge->n_charges == N_ELEMENTS(merge->charges))
+        merge_write_charges(merge);
+    struct pending_charge *charge = &merge->charges[merge->n_charges++];
+    *charge = (struct pending_charge){.claim = entry_claim_mark(entry)};
+    charge->space_size = copy(charge->space, entry->space);
+    charge->carrier_size = copy(charge->carrier, payer.carrier);
+    charge->actor_size = copy(charge->actor, payer.actor);
+    return charge;
+}
+
+/* A quota counts only what a removal frees. Under the rules 4, it counted only values. */
+static void charge_entry(struct merge *merge, uint8_t range, const struct wire_state_entry *entry,
+                         int64_t sign)
+{
+    struct pending_charge *charge = find_charge(merge, entry);
+    const int64_t bytes = sign * (int64_t)entry_room(entry);
+
+    if (range == RANGE_VALUE || (range == RANGE_KEPT && charge->claim != 0))
+        charge->quota_bytes += bytes;
+    else
+        charge->other_bytes += bytes;
+    if (range == RANGE_LATE)
+        charge->n_late += sign;
+}
+
+/* ---- entries ---- */
+
+static void refer_to_file(const struct merge *merge, struct span digest, int64_t change)
+{
+    UNCLEARED struct entry_key key;
+
+    if (digest.size == 0)
+        return;
+    entry_key_start(&key, RANGE_FILE);
+    entry_key_add(&key, digest);
+    merge_count(merge, &key, 0, change);
+}
+
+/* Only proofs need the sizes, so the live state does without them. */
+bool merge_size_key(const struct merge *merge, struct span key,
+                    const struct wire_state_entry *entry, struct entry_key *ret_key)
+{
+    if (!merge->is_lawful || merge->anchor == 0 || key.data[0] != RANGE_VALUE)
+        return false;
+    const enum fold_rule rule = fold_rule_of(entry->kind);
+    if ((rule != FOLD_SET && rule != FOLD_COUNTER) || entry_key_part(key) == PART_UNUSABLE)
+        return false;
+    entry_key_object(ret_key, RANGE_SIZE, entry);
+    return true;
+}
+
+void merge_store(struct merge *merge, const struct entry_key *key,
+                 const struct wire_state_entry *entry)
+{
+    UNCLEARED struct entry_key size_key;
+    struct wire_state_entry old;
+    const bool had = merge_get(merge, key, &old);
+
+    merge_put(merge, key, entry);
+    charge_entry(merge, key->bytes[0], entry, 1);
+    if (had)
+        charge_entry(merge, key->bytes[0], &old, -1);
+    else if (merge_size_key(merge, entry_key_span(key), entry, &size_key))
+        merge_count(merge, &size_key, 0, 1);
+    if (!span_eq(entry->file, old.file)) {
+        refer_to_file(merge, entry->file, 1);
+        refer_to_file(merge, old.file, -1);
+        merge_spend(merge, &old);
+    }
+}
+
+void merge_drop(struct merge *merge, struct span key, const struct wire_state_entry *entry)
+{
+    UNCLEARED struct entry_key size_key;
+
+    charge_entry(merge, key.data[0], entry, -1);
+    refer_to_file(merge, entry->file, -1);
+    if (merge_size_key(merge, key, entry, &size_key))
+        merge_count(merge, &size_key, 0, -1);
+    merge->map.put(merge->map.context, key, NULL);
+}
+
+void merge_list_late(struct merge *merge, struct wire_state_entry entry)
+{
+    UNCLEARED struct entry_key key;
+
+    entry.carried = feed_hlc(merge->now_ms, 0);
+    entry_key_source(&key, RANGE_LATE, &entry);
+    merge_store(merge, &key, &entry);
+}
+
+/* ---- settings ---- */
+
+void merge_spend(struct merge *merge, const struct wire_state_entry *entry)
+{
+    merge->budget -= 1 + (int64_t)((entry->value.size + entry->file_size) / KIB);
+    if (entry->file_size > 0)
+        merge->budget -= FILE_WORK;
+}
+
+bool merge_is_validator(const struct merge *merge, uint64_t mark)
+{
+    for (size_t k = 0; k < N_ELEMENTS(merge->validators); k++)
+        for (size_t i = 0; i < merge->validators[k].size / sizeof(mark); i++)
+            if (mark_at(merge->validators[k], i) == mark)
+                return true;
+    return false;
+}
+
+uint32_t merge_witnesses_needed(const struct merge *merge)
+{
+    const size_t a = merge->validators[0].size, b = merge->validators[1].size;
+
+    return faulty_max((uint32_t)((a < b ? a : b) / sizeof(uint64_t))) + 1;
+}

@@ -1,0 +1,137 @@
+#include "common/pure/observe/merge_upkeep.h"
+
+#include "common/pure/observe/authors.h"
+#include "common/pure/observe/merge_rows.h"
+#include "common/pure/observe/merge_rules_4.h"
+#include "common/pure/observe/register.h"
+#include "common/pure/observe/sum.h"
+
+struct upkeep {
+    struct merge *merge;
+    uint64_t horizon_ms;
+};
+
+static bool is_counted_amount(const struct merge *merge, struct span key,
+                              const struct wire_state_entry *entry)
+{
+    return merge->is_lawful && key.data[0] == RANGE_KEPT && report_op_is_amount(entry->op);
+}
+
+static void plan_row(void *context, struct span key, const struct wire_state_entry *entry)
+{
+    const struct merge *merge = ((const struct upkeep *)context)->merge;
+    UNCLEARED struct entry_key other;
+
+    if (is_counted_amount(merge, key, entry)) {
+        entry_key_value(&other, entry);
+        merge_expect(merge, &other);
+    } else if (merge_size_key(merge, key, entry, &other)) {
+        merge_expect(merge, &other);
+    }
+}
+
+static void walk(struct upkeep *upkeep, enum entry_range range, entry_visit *visit)
+{
+    const struct entry_map *map = &upkeep->merge->map;
+
+    map->walk(map->context, range, &(struct entry_walk){upkeep, plan_row, visit});
+    merge_write_charges(upkeep->merge);
+}
+
+/* ---- the horizon ---- */
+
+uint64_t merge_expiry_ms(struct span key, const struct wire_state_entry *entry)
+{
+    return 1 + (key.data[0] == RANGE_LATE ? feed_hlc_ms(entry->carried) + MERGE_LATE_KEPT_MS
+                                          : feed_hlc_ms(entry->stamp));
+}
+
+static void expire_row(void *context, struct span key, const struct wire_state_entry *entry)
+{
+    const struct upkeep *upkeep = context;
+    struct merge *merge = upkeep->merge;
+
+    if (merge_expiry_ms(key, entry) >
+        (key.data[0] == RANGE_LATE ? merge->now_ms : upkeep->horizon_ms))
+        return;
+    if (key.data[0] == RANGE_CLAIM) {
+        authors_forget(merge, key, entry);
+        return;
+    }
+    if (key.data[0] == RANGE_WAITING) {
+        merge_list_late(merge, *entry);
+        merge->n_late++;
+    }
+    if (is_counted_amount(merge, key, entry))
+        sum_change(merge, entry, SUM_SETTLED);
+    merge_drop(merge, key, entry);
+}
+
+void merge_expire(struct merge *merge, uint64_t horizon_ms)
+{
+    static const enum entry_range ranges[] = {RANGE_KEPT, RANGE_LATE, RANGE_TOMBSTONE,
+                                              RANGE_WAITING, RANGE_CLAIM};
+    struct upkeep upkeep = {merge, horizon_ms};
+
+    for (size_t i = 0; horizon_ms > merge->horizon_ms && i < N_ELEMENTS(ranges); i++)
+        walk(&upkeep, ranges[i], expire_row);
+}
+
+/* ---- from the rules 4 to the rules 5 ---- */
+
+/* A loser of the rules 4 waits in RANGE_SURVIVOR, because a walk may not change its neighbours. */
+static void convert_value(void *context, struct span key, const struct wire_state_entry *entry)
+{
+    struct merge *merge = ((const struct upkeep *)context)->merge;
+    UNCLEARED struct entry_key other;
+
+    if (merge_size_key(merge, key, entry, &other))
+        merge_count(merge, &other, 0, 1);
+    if (entry->op == REPORT_ADD) {
+        sum_convert(merge, entry);
+    } else if (merge_rules_4_is_always_due(key, entry)) {
+        entry_key_set(&other, key);
+        other.bytes[0] = RANGE_SURVIVOR;
+        merge_store(merge, &other, entry);
+        merge_drop(merge, key, entry);
+    }
+}
+
+static void convert_addition(void *context, struct span key, const struct wire_state_entry *entry)
+{
+    (void)key;
+    sum_change(((const struct upkeep *)context)->merge, entry, SUM_UNSETTLED);
+}
+
+/* The rules 4 ranked equal values of once: by their files, so a loser may be older than the final
+ * value. It enters as if it were new, and cannot displace that. */
+static void convert_loser(void *context, struct span key, const struct wire_state_entry *entry)
+{
+    struct merge *merge = ((const struct upkeep *)context)->merge;
+    struct wire_state_entry loser = *entry;
+
+    if (fold_rule_of(loser.kind) == FOLD_ONCE)
+        loser.anchor = merge->anchor;
+    register_put(merge, &loser);
+    merge_drop(merge, key, entry);
+}
+
+static const struct entry_key rules_key = {1, {RANGE_RULES}};
+
+bool merge_is_converted(const struct merge *merge)
+{
+    struct wire_state_entry marker;
+
+    return merge_get(merge, &rules_key, &marker);
+}
+
+void merge_convert(struct merge *merge)
+{
+    struct upkeep upkeep = {merge, 0};
+
+    merge->is_lawful = true;
+    walk(&upkeep, RANGE_VALUE, convert_value);
+    walk(&upkeep, RANGE_KEPT, convert_addition);
+    walk(&upkeep, RANGE_SURVIVOR, convert_loser);
+    merge_put(merge, &rules_key, &(struct wire_state_entry){.total = 5});
+}

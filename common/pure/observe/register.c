@@ -1,0 +1,96 @@
+#include "common/pure/observe/register.h"
+
+#include "common/pure/observe/merge_rows.h"
+
+/* The stronger put has the lower bytes. */
+struct rank_bytes {
+    uint8_t b[3 * sizeof(uint64_t) + sizeof(struct hash)];
+};
+
+static struct rank_bytes rank_of(struct span key, const struct wire_state_entry *entry)
+{
+    const enum fold_rule rule = fold_rule_of(entry->kind);
+    struct rank_bytes rank;
+
+    mark_put(rank.b, 1, entry_place(entry));
+    mark_put(rank.b, 2, entry->stamp);
+    memcpy(rank.b + 3 * sizeof(uint64_t), entry->source.b, sizeof(entry->source.b));
+    if (rule == FOLD_LWW || rule == FOLD_COUNTER) {
+        mark_put(rank.b, 0, entry->total);
+        for (size_t i = 0; i < sizeof(rank.b); i++)
+            rank.b[i] = (uint8_t)~rank.b[i]; /* the highest and the latest come first */
+    } else if (entry_key_part(key) == PART_WINNER) {
+        mark_put(rank.b, 0, entry->anchor != 0 ? entry->anchor : UINT64_MAX);
+    } else {
+        /* Nobody can take a file away by reporting its description alone. */
+        mark_put(rank.b, 0, entry->file_size == 0);
+    }
+    return rank;
+}
+
+void register_reserve_key(struct entry_key *key, struct span register_key,
+                          const struct wire_state_entry *entry)
+{
+    const struct rank_bytes rank = rank_of(register_key, entry);
+
+    entry_key_set(key, register_key);
+    key->bytes[0] = RANGE_KEPT;
+    entry_key_add(key, span_of(rank.b, sizeof(rank.b)));
+}
+
+/* A clean-up by age has to know that a member was added again, also after the horizon. */
+void register_store(struct merge *merge, const struct entry_key *key,
+                    struct wire_state_entry winner, uint64_t newest_stamp)
+{
+    uint8_t seen[sizeof(newest_stamp)];
+
+    mark_put(seen, 0, newest_stamp);
+    if (newest_stamp > entry_newest_stamp(&winner) && fold_rule_of(winner.kind) != FOLD_LWW)
+        winner.seen = span_of(seen, sizeof(seen));
+    merge_store(merge, key, &winner);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): a loser of once: competes once more, with equal values */
+static void compete(struct merge *merge, const struct entry_key *key,
+                    const struct wire_state_entry *entry)
+{
+    const enum fold_rule rule = fold_rule_of(entry->kind);
+    const struct span at = entry_key_span(key);
+    UNCLEARED struct entry_key other;
+    struct wire_state_entry old;
+
+    if (!merge_get(merge, key, &old)) {
+        merge_store(merge, key, entry);
+        return;
+    }
+    if (hash_eq(&old.source, &entry->source))
+        return;
+    const struct rank_bytes new_rank = rank_of(at, entry), old_rank = rank_of(at, &old);
+    const bool wins = memcmp(new_rank.b, old_rank.b, sizeof(new_rank.b)) < 0;
+    struct wire_state_entry winner = wins ? *entry : old, loser = wins ? old : *entry;
+    winner.count += loser.count;
+    loser.count = 0;
+    if (rule != FOLD_COUNTER && merge->displaced != NULL && !span_eq(old.value, entry->value))
+        merge->displaced(merge->context, &winner, &loser);
+    if (loser.stamp > winner.stamp) {
+        register_reserve_key(&other, at, &loser);
+        merge_store(merge, &other, &loser);
+    }
+    if (rule == FOLD_ONCE && entry_key_part(at) == PART_WINNER) {
+        const struct hash slot = entry_slot(&loser);
+        entry_key_object(&other, RANGE_VALUE, &loser);
+        entry_key_byte(&other, PART_SLOT);
+        entry_key_add(&other, hash_span(&slot));
+        compete(merge, &other, &loser);
+    }
+    if (wins || entry->count > 0 || entry->stamp > entry_newest_stamp(&old))
+        register_store(merge, key, winner, entry_newest_stamp(&loser));
+}
+
+void register_put(struct merge *merge, const struct wire_state_entry *entry)
+{
+    UNCLEARED struct entry_key key;
+
+    entry_key_value(&key, entry);
+    compete(merge, &key, entry);
+}

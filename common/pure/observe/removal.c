@@ -1,0 +1,292 @@
+#include "common/pure/observe/removal.h"
+
+#include "common/pure/observe/merge_rows.h"
+#include "common/pure/observe/merge_rules_4.h"
+#include "common/pure/observe/sum.h"
+#include "common/pure/observe/register.h"
+
+#define WITNESS_BYTES 16u
+#define WITNESSES_MAX (2u * VALIDATORS_MAX)
+/* The list of lost writes is outside the quotas, so it keeps no files or longer values. */
+#define LOST_VALUE_BYTES_MAX 256u
+
+/* ---- tombstones ---- */
+
+static uint64_t removed_up_to(const struct wire_state_entry *tombstone)
+{
+    return tombstone->total;
+}
+
+/* The tombstones that can cover an entry are prefixes of one key. Returns their number. For a
+ * removal, the whole key is its target. */
+static size_t find_tombstones(const struct wire_state_entry *entry, struct entry_key *ret_key,
+                              size_t ret_sizes[3])
+{
+    entry_key_object(ret_key, RANGE_TOMBSTONE, entry);
+    ret_sizes[0] = 1 + entry->space.size + 1 + entry->id.size + 1;
+    ret_sizes[1] = ret_key->size;
+    if (entry->kind.size == 0)
+        return 1;
+    if (fold_rule_of(entry->kind) != FOLD_SET || entry->value.size == 0)
+        return 2;
+    entry_key_value(ret_key, entry);
+    ret_key->bytes[0] = RANGE_TOMBSTONE;
+    ret_sizes[2] = ret_key->size;
+    return 3;
+}
+
+/* A tombstone's value lists each carrier's mark and the highest stamp that it has carried. */
+static struct span add_witness(struct span old, uint64_t mark, uint64_t stamp, uint8_t *out)
+{
+    size_t n = 1;
+
+    for (size_t i = 0; i < old.size / WITNESS_BYTES && n < WITNESSES_MAX; i++) {
+        if (mark_at(old, 2 * i) != mark)
+            memcpy(out + n++ * WITNESS_BYTES, old.data + i * WITNESS_BYTES, WITNESS_BYTES);
+        else if (mark_at(old, 2 * i + 1) > stamp)
+            stamp = mark_at(old, 2 * i + 1);
+    }
+    mark_put(out, 0, mark);
+    mark_put(out, 1, stamp);
+    return span_of(out, n * WITNESS_BYTES);
+}
+
+static uint64_t witnessed_stamp(const struct merge *merge, struct span witnesses)
+{
+    uint64_t highest = 0;
+
+    for (size_t i = 0; i < witnesses.size / WITNESS_BYTES; i++) {
+        const uint64_t stamp = mark_at(witnesses, 2 * i + 1);
+        uint32_t n = 0;
+        for (size_t k = 0; k < witnesses.size / WITNESS_BYTES; k++)
+            n += mark_at(witnesses, 2 * k + 1) >= stamp;
+        if (n >= merge_witnesses_needed(merge) && stamp > highest)
+            highest = stamp;
+    }
+    return highest;
+}
+
+/* A write that was accepted after the removal, but stamped before it, never has an effect. */
+static void list_if_lost(struct merge *merge, struct wire_state_entry entry,
+                         const struct wire_state_entry *removal)
+{
+    if (!merge->is_lawful || entry.carried <= removal->carried || entry.writer == removal->writer)
+        return;
+    entry.seen = span_of(ENTRY_LOST_TO_REMOVAL, sizeof(ENTRY_LOST_TO_REMOVAL) - 1);
+    entry.file.size = entry.file_size = 0;
+    if (entry.value.size > LOST_VALUE_BYTES_MAX)
+        entry.value.size = 0;
+    merge_list_late(merge, entry);
+}
+
+bool removal_covers(struct merge *merge, const struct wire_state_entry *entry)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry tombstone;
+    size_t sizes[3];
+
+    for (size_t i = find_tombstones(entry, &key, sizes); i-- > 0;) {
+        key.size = sizes[i];
+        if (merge_get(merge, &key, &tombstone) && entry->stamp <= removed_up_to(&tombstone)) {
+            list_if_lost(merge, *entry, &tombstone);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool removal_was_carried_by(const struct merge *merge, const struct wire_state_entry *entry,
+                            uint64_t mark)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry tombstone;
+    size_t sizes[3];
+
+    for (size_t i = find_tombstones(entry, &key, sizes); i-- > 0;) {
+        key.size = sizes[i];
+        (void)merge_get(merge, &key, &tombstone);
+        for (size_t k = 0; k < tombstone.value.size / WITNESS_BYTES; k++)
+            if (mark_at(tombstone.value, 2 * k) == mark &&
+                mark_at(tombstone.value, 2 * k + 1) >= entry->stamp)
+                return true;
+    }
+    return false;
+}
+
+void removal_plan(const struct merge *merge, const struct wire_state_entry *entry)
+{
+    UNCLEARED struct entry_key key;
+    size_t sizes[3];
+    const size_t n = find_tombstones(entry, &key, sizes);
+
+    for (size_t i = entry->op == REPORT_REMOVE ? n - 1 : 0; i < n; i++)
+        merge->map.expect(merge->map.context, span_of(key.bytes, sizes[i]));
+    if (entry->op != REPORT_REMOVE)
+        return;
+    key.bytes[0] = RANGE_KEPT;
+    merge->map.expect_search(merge->map.context, entry_key_span(&key));
+    key.bytes[0] = RANGE_VALUE;
+    merge->map.expect_search(merge->map.context, entry_key_span(&key));
+}
+
+/* ---- the sweep ---- */
+
+/* Searches the target's keys in the range of `key`. */
+static enum entry_search search(const struct merge *merge, const struct sweep *sweep,
+                                uint64_t stamp, struct entry_key *key)
+{
+    UNCLEARED struct entry_key prefix;
+
+    entry_key_set(&prefix, entry_key_span(&sweep->target));
+    prefix.bytes[0] = key->bytes[0];
+    const enum entry_search result = merge->map.search(
+        merge->map.context,
+        span_of(prefix.bytes, prefix.bytes[0] == RANGE_SURVIVOR ? 1 : prefix.size), stamp, key);
+    if (result == SEARCH_FOUND && !entry_key_begins(entry_key_span(key), entry_key_span(&prefix)))
+        return SEARCH_ENDED;
+    return result;
+}
+
+/* The removed reserves are gone already, so the first one takes the place of the winner. */
+static bool replace_winner(struct merge *merge, const struct sweep *sweep,
+                           const struct entry_key *key, const struct wire_state_entry *winner)
+{
+    UNCLEARED struct entry_key first;
+    struct wire_state_entry reserve;
+
+    entry_key_set(&first, entry_key_span(key));
+    first.bytes[0] = RANGE_KEPT;
+    const enum entry_search result = search(merge, sweep, UINT64_MAX, &first);
+    if (result == SEARCH_UNFINISHED)
+        return false;
+    if (result == SEARCH_FOUND &&
+        entry_key_begins(span_of(first.bytes + 1, first.size - 1),
+                         span_of(key->bytes + 1, key->size - 1)) &&
+        merge_get(merge, &first, &reserve)) {
+        register_store(merge, key, reserve, entry_newest_stamp(winner));
+        merge_drop(merge, entry_key_span(&first), &reserve);
+    } else {
+        merge_drop(merge, entry_key_span(key), winner);
+    }
+    return true;
+}
+
+/* False: the row has to be given again. */
+static bool sweep_row(struct merge *merge, const struct wire_state_entry *removal,
+                      const struct sweep *sweep, const struct entry_key *key)
+{
+    const struct span at = entry_key_span(key);
+    struct wire_state_entry entry;
+
+    if (!merge_get(merge, key, &entry))
+        return true; /* the map has failed */
+    merge_spend(merge, &entry);
+    if (!merge->is_lawful) {
+        merge_rules_4_sweep(merge, sweep, at, &entry);
+    } else if (key->bytes[0] == RANGE_KEPT) {
+        list_if_lost(merge, entry, removal);
+        if (report_op_is_amount(entry.op))
+            sum_change(merge, &entry, SUM_REMOVED);
+        merge_drop(merge, at, &entry);
+    } else if (entry.stamp > sweep->up_to) {
+        sum_remove_settled(merge, &entry, sweep->up_to);
+    } else if (report_op_is_amount(entry.op) || entry_key_part(at) == PART_UNUSABLE) {
+        merge_drop(merge, at, &entry);
+    } else {
+        list_if_lost(merge, entry, removal);
+        return replace_winner(merge, sweep, key, &entry);
+    }
+    return true;
+}
+
+static bool run_pass(struct merge *merge, const struct wire_state_entry *removal,
+                     struct sweep *sweep, enum entry_range range)
+{
+    const uint64_t stamp = merge->is_lawful || range == RANGE_VALUE ? sweep->up_to : UINT64_MAX;
+    UNCLEARED struct entry_key key;
+
+    if (sweep->at.size == 0) {
+        entry_key_set(&sweep->at, entry_key_span(&sweep->target));
+        sweep->at.bytes[0] = (uint8_t)range;
+        /* The target of a member is that member's own key, so the search begins below it. */
+        sweep->at.size -= range == RANGE_VALUE;
+    }
+    for (;;) {
+        entry_key_set(&key, entry_key_span(&sweep->at));
+        const enum entry_search result = search(merge, sweep, stamp, &key);
+        if (result == SEARCH_ENDED)
+            return true;
+        if (result == SEARCH_UNFINISHED || !sweep_row(merge, removal, sweep, &key))
+            return false;
+        entry_key_set(&sweep->at, entry_key_span(&key));
+        if (merge->budget < 0)
+            return false;
+    }
+}
+
+static bool run_sweep(struct merge *merge, const struct wire_state_entry *removal,
+                      struct sweep *sweep)
+{
+    static const uint8_t lawful[] = {RANGE_KEPT, RANGE_VALUE, 0},
+                         released[] = {RANGE_VALUE, RANGE_KEPT, RANGE_SURVIVOR, 0};
+    const uint8_t *passes = merge->is_lawful ? lawful : released;
+
+    for (; passes[sweep->pass] != 0; sweep->pass++, sweep->at.size = 0)
+        if (!run_pass(merge, removal, sweep, passes[sweep->pass]))
+            return false;
+    struct sweep **link = &merge->unfinished;
+    while (*link != sweep)
+        link = &(*link)->next;
+    *link = sweep->next;
+    return true;
+}
+
+bool removal_blocks(const struct merge *merge, const struct wire_state_entry *entry,
+                    const struct sweep *own)
+{
+    UNCLEARED struct entry_key key;
+
+    for (const struct sweep *sweep = merge->unfinished; sweep != NULL; sweep = sweep->next) {
+        entry_key_object(&key, RANGE_TOMBSTONE, entry);
+        if (sweep != own &&
+            entry_key_begins(entry_key_span(&key), span_of(sweep->target.bytes, sweep->id_size)))
+            return true;
+    }
+    return false;
+}
+
+bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, struct sweep *sweep)
+{
+    UNCLEARED uint8_t witnesses[WITNESSES_MAX * WITNESS_BYTES];
+    struct wire_state_entry old, tombstone = *removal;
+    const uint64_t mark = mark_of(removal->carrier);
+    size_t sizes[3];
+
+    if (sweep->up_to == 0 && !merge_is_validator(merge, mark))
+        return true;
+    (void)find_tombstones(removal, &sweep->target, sizes);
+    (void)merge_get(merge, &sweep->target, &old);
+    tombstone.value = add_witness(old.value, mark, removal->stamp, witnesses);
+    tombstone.stamp = old.stamp > removal->stamp ? old.stamp : removal->stamp;
+    tombstone.total = removed_up_to(&old);
+    const uint64_t up_to = witnessed_stamp(merge, tombstone.value);
+    if (sweep->up_to == 0 && up_to > removed_up_to(&old) &&
+        feed_hlc_ms(up_to) >= merge->horizon_ms) {
+        sweep->up_to = up_to;
+        sweep->id_size = sizes[0];
+        sweep->at.size = sweep->pass = 0;
+        sweep->next = merge->unfinished;
+        merge->unfinished = sweep;
+    }
+    if (sweep->up_to != 0) {
+        if (!run_sweep(merge, removal, sweep))
+            return false;
+        tombstone.total = sweep->up_to;
+        sweep->up_to = 0;
+    } else if (merge->is_lawful && removed_up_to(&old) != 0) {
+        tombstone.carried = old.carried; /* list_if_lost compares with the removal in force */
+        tombstone.writer = old.writer;
+    }
+    merge_store(merge, &sweep->target, &tombstone);
+    return true;
+}

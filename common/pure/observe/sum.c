@@ -1,0 +1,148 @@
+#include "common/pure/observe/sum.h"
+
+#include "common/pure/observe/merge_rows.h"
+
+struct sum {
+    struct wire_state_entry newest; /* with its author */
+    struct wire_sum_state state;
+};
+
+static struct sum sum_of(const struct wire_state_entry *row)
+{
+    struct sum sum = {.newest = *row};
+
+    (void)wire_decode_as(WIRE_sum_state, row->seen, &sum.state);
+    sum.newest.actor = sum.state.actor;
+    sum.newest.carrier = sum.state.carrier;
+    return sum;
+}
+
+static struct sum load(const struct merge *merge, const struct wire_state_entry *amount)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry row;
+
+    entry_key_value(&key, amount);
+    return merge_get(merge, &key, &row) ? sum_of(&row) : (struct sum){.newest = *amount};
+}
+
+static void save(struct merge *merge, struct sum *sum)
+{
+    struct wire_state_entry row = sum->newest;
+    uint8_t state[192], value[16];
+    struct writer writer = writer_of(value, sizeof(value));
+    UNCLEARED struct entry_key key;
+
+    sum->state.actor = row.actor;
+    sum->state.carrier = row.carrier;
+    row.seen = span_of(state, wire_encode(WIRE_sum_state, &sum->state, state, sizeof(state)));
+    row.total = sum->state.high != 0 ? INT64_MAX : entry_sum(sum->state.settled, sum->state.low);
+    if (row.op == REPORT_SUBTRACT)
+        writer_i64(&writer, -(int64_t)row.total);
+    row.value = span_of(value, writer.size);
+    if (row.op == REPORT_SUBTRACT || sum->state.shared_stamp != 0)
+        row.actor = row.carrier = row.instance = span_of(NULL, 0);
+    entry_key_value(&key, &row);
+    merge_store(merge, &key, &row);
+}
+
+static void raise_kept(struct wire_sum_state *state, uint64_t amount)
+{
+    state->high += __builtin_add_overflow(state->low, amount, &state->low);
+}
+
+static void lower_kept(struct wire_sum_state *state, uint64_t amount)
+{
+    state->high -= __builtin_sub_overflow(state->low, amount, &state->low);
+}
+
+void sum_change(struct merge *merge, const struct wire_state_entry *amount, enum sum_change change)
+{
+    struct sum sum = load(merge, amount);
+
+    switch (change) {
+    case SUM_REMOVED:
+        lower_kept(&sum.state, amount->total);
+        sum.newest.anchor = merge->anchor;
+        break;
+    case SUM_SETTLED:
+        lower_kept(&sum.state, amount->total);
+        sum.state.settled = entry_sum(sum.state.settled, amount->total);
+        break;
+    case SUM_UNSETTLED:
+        if (amount->stamp > sum.newest.stamp) /* a repeat did not move a sum of the rules 4 */
+            sum.state.shared_stamp = sum.newest.stamp = sum.newest.place = amount->stamp;
+        raise_kept(&sum.state, amount->total);
+        sum.state.settled -= amount->total < sum.state.settled ? amount->total : sum.state.settled;
+        break;
+    }
+    save(merge, &sum);
+}
+
+static bool have_one_author(const struct wire_state_entry *a, const struct wire_state_entry *b)
+{
+    return span_eq(a->actor, b->actor) && (a->actor.size > 0 || span_eq(a->carrier, b->carrier));
+}
+
+/* Of the repeats of a request the latest counts, so no removal can uncover another one. */
+static int repeat_cmp(const struct wire_state_entry *a, const struct wire_state_entry *b)
+{
+    if (a->stamp != b->stamp)
+        return u64_cmp(a->stamp, b->stamp);
+    return a->op != b->op ? u64_cmp(a->op, b->op) : u64_cmp(a->total, b->total);
+}
+
+/* A repeat that loses still shows in the stamp and the author, as it would if it had come first. */
+void sum_add(struct merge *merge, const struct wire_state_entry *amount)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry counted;
+
+    entry_key_source(&key, RANGE_KEPT, amount);
+    const bool is_repeat = merge_get(merge, &key, &counted);
+    const int order = repeat_cmp(amount, &counted);
+    if (order == 0 && have_one_author(amount, &counted))
+        return;
+    if (order > 0 && is_repeat)
+        sum_change(merge, &counted, SUM_REMOVED);
+    struct sum sum = load(merge, amount);
+    if (order > 0) {
+        merge_store(merge, &key, amount);
+        raise_kept(&sum.state, amount->total);
+    }
+    const bool is_newest = entry_age_cmp(amount, &sum.newest) > 0;
+    const uint64_t older_stamp = is_newest ? sum.newest.stamp : amount->stamp;
+    if (!have_one_author(amount, &sum.newest) && older_stamp > sum.state.shared_stamp)
+        sum.state.shared_stamp = older_stamp;
+    if (is_newest)
+        sum.newest = *amount;
+    sum.newest.anchor = merge->anchor;
+    save(merge, &sum);
+}
+
+uint64_t sum_due_stamp(const struct wire_state_entry *row)
+{
+    const struct sum sum = sum_of(row);
+
+    if (sum.state.settled != 0)
+        return 0;
+    return sum.state.shared_stamp != 0 ? sum.state.shared_stamp : row->stamp;
+}
+
+void sum_remove_settled(struct merge *merge, const struct wire_state_entry *row, uint64_t up_to)
+{
+    struct sum sum = sum_of(row);
+
+    sum.state.settled = 0;
+    if (sum.state.shared_stamp <= up_to)
+        sum.state.shared_stamp = 0;
+    sum.newest.anchor = merge->anchor;
+    save(merge, &sum);
+}
+
+void sum_convert(struct merge *merge, const struct wire_state_entry *row)
+{
+    struct sum sum = {*row, {.settled = row->total, .shared_stamp = row->stamp}};
+
+    save(merge, &sum);
+}

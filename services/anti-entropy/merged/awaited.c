@@ -1,0 +1,111 @@
+#include "services/anti-entropy/merged/awaited.h"
+
+#include "services/anti-entropy/merged/align.h"
+#include "services/anti-entropy/merged/live.h"
+
+#define PASSING_MS 1000u
+/* A slice's queries, however little it merges. */
+#define QUERIES_WORK 32u
+
+bool awaited_read(struct merged_state *state, const struct awaited *awaited)
+{
+    const uint64_t space = mark_of(awaited->space);
+    const bool is_patient = merged_now_ms(state) < awaited->came_ms + PASSING_MS;
+    bool is_complete = true;
+
+    align_feeds(state);
+    for (uint32_t i = 0; i < state->n_feeds; i++) {
+        struct merged_feed *feed = state->feeds[i];
+        const bool is_own = feed->author == merged_own_mark(state);
+        if (feed->space != space ||
+            (feed->read >= feed->shown && (*awaited->serial != 0 || (!is_own && !is_patient))))
+            continue;
+        if (live_has_unread(state, feed))
+            live_read_page(state, feed);
+        /* A new feed is compared with the anchor only when that has been adopted. */
+        is_complete &=
+            !live_has_unread(state, feed) && !(state->is_adopting && is_own && !feed->is_matched);
+        if (feed->read < feed->shown && feed->jobs.n_ahead > 0)
+            is_complete &= merged_now_ms(state) < feed->stuck_until_ms || feed->read >= feed->size;
+    }
+    if (is_complete && *awaited->serial == 0)
+        *awaited->serial = state->backlog.serial + 1;
+    return is_complete;
+}
+
+/* Under the rules 4, a sum is missing while a removal makes it again. */
+static bool is_awaited(const struct merged_state *state, const struct merge_queue *queue,
+                       const struct awaited *awaited, uint64_t serial)
+{
+    if (!state->slicer.merge.is_lawful && queue->progress.sweep.up_to != 0 && serial > 1 &&
+        backlog_job_touches(queue->first, &awaited->ids))
+        return true;
+    for (const struct merge_job *job = queue->first; job != NULL && job->serial < serial;
+         job = job->next)
+        if ((awaited->tenant != 0 && job->tenant == awaited->tenant) ||
+            backlog_job_touches(job, &awaited->ids))
+            return true;
+    return false;
+}
+
+static struct merge_queue *find_queue(struct merged_state *state, const struct merged_feed *feed,
+                                      const struct awaited *awaited)
+{
+    const uint64_t now_ms = merged_now_ms(state);
+    const bool is_own = feed->author == merged_own_mark(state);
+
+    for (struct merge_queue *queue = feed->jobs.queues; queue != NULL;
+         queue = queue->next_of_feed) {
+        const bool lags = !is_own && now_ms > queue->first->came_ms + PASSING_MS;
+        const bool takes_long = queue->began_ms != 0 && now_ms > queue->began_ms + PASSING_MS;
+        /* Even in a queue that lags, what was shown before must not disappear. */
+        if (!is_awaited(state, queue, awaited, lags ? 1 : *awaited->serial))
+            continue;
+        if (now_ms >= queue->stuck_until_ms && !(takes_long && (awaited->ids.is_prefix || !is_own)))
+            return queue;
+        state->has_shown_too_little = true;
+    }
+    return NULL;
+}
+
+bool awaited_merge(struct merged_state *state, const struct awaited *awaited)
+{
+    const uint64_t space = mark_of(awaited->space);
+    uint32_t work = 0;
+
+    if (!awaited_read(state, awaited))
+        return false;
+    for (uint32_t i = 0; i < state->n_feeds; i++) {
+        for (struct merge_queue *queue;
+             state->feeds[i]->space == space &&
+             (queue = find_queue(state, state->feeds[i], awaited)) != NULL;) {
+            if (work >= SLICE_WORK)
+                return false;
+            work += QUERIES_WORK + live_merge_queue(state, queue);
+        }
+    }
+    if (state->released.size == 0)
+        live_release(state);
+    return true;
+}
+
+struct tenant_backlog awaited_of_tenant(const struct merged_state *state, struct span space,
+                                        uint64_t tenant)
+{
+    const uint64_t mark = mark_of(space);
+    struct tenant_backlog sum = {0, 0, NULL};
+
+    for (uint32_t i = 0; i < state->n_feeds; i++) {
+        const struct merged_feed *feed = state->feeds[i];
+        for (struct merge_queue *queue = feed->space == mark ? feed->jobs.queues : NULL;
+             queue != NULL; queue = queue->next_of_feed) {
+            if (queue->tenant != tenant)
+                continue;
+            sum.n_items += queue->n_items;
+            sum.n_bytes += queue->n_bytes;
+            if (feed->author == merged_own_mark(state))
+                sum.accepted_here = queue;
+        }
+    }
+    return sum;
+}

@@ -1,0 +1,43 @@
+/*
+ * prefix_index - the keys below the prefixes that removals search, with their due stamps.
+ *
+ * The database has no index by stamp, because every write would pay for it. A cache reads a prefix
+ * once, as far as it is searched, and notes its own writes here. Further removals of the same
+ * target then cost only what they delete.
+ */
+#ifndef APM2_MERGED_PREFIX_INDEX_H
+#define APM2_MERGED_PREFIX_INDEX_H
+
+#include "services/anti-entropy/merged/due_tree.h"
+
+#define PREFIX_INDEX_CHAINS 2048u
+
+struct indexed_prefix {
+    struct indexed_prefix *next, *next_in_chain, *next_expected;
+    struct due_tree *keys;
+    bool is_complete;
+    struct entry_key *unread; /* where reading goes on; NULL: at the prefix */
+    uint64_t n_rows_read, used_in_slice, hash;
+    size_t size;
+    uint8_t bytes[];
+};
+
+/* Begins as zeros, with a random `seed`. */
+struct prefix_index {
+    uint8_t seed[16];
+    struct indexed_prefix *chains[PREFIX_INDEX_CHAINS], *all;
+    struct indexed_prefix *expected, *last_expected; /* new in this slice, the oldest first */
+    bool has_new;                                    /* for the owner to reset */
+    uint64_t slice;
+};
+
+/* Known, or new and unread. */
+struct indexed_prefix *prefix_index_find(struct prefix_index *index, struct span prefix);
+/* Returns how many of the key's prefixes are indexed. */
+size_t prefix_index_holders(struct prefix_index *index, struct span key,
+                            struct indexed_prefix *ret_holders[3]);
+/* Forgets the prefixes that are cheap to read again, and those that have long been unused. */
+void prefix_index_end_slice(struct prefix_index *index);
+void prefix_index_release(struct prefix_index *index);
+
+#endif
