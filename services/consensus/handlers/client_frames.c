@@ -230,6 +230,8 @@ static void on_frame(struct node *node, const struct client_ref *client, const s
         on_request(node, *client, origin, &request);
     else if (message.id == WIRE_observe_report)
         relay_report(&node->relay, client, origin, &message.observe_report);
+    else if (message.id == WIRE_claim_query && client->kind == CLIENT_ADMIN)
+        relay_check_claim(&node->relay, client, &message.claim_query);
     else if (client->kind != CLIENT_ADMIN || !anchoring_take(&node->relay, client, &message))
         refuse_frame(node, client);
 }

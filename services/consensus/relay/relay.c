@@ -58,7 +58,7 @@ void relay_stop(struct relay *relay)
 }
 
 static void pass_on(struct relay *relay, const struct asker *asker,
-                    struct wire_observe_relay message)
+                    struct wire_observe_relay message, struct blobs payers)
 {
     const struct client_ref *client = &asker->client;
     uint8_t route[ROUTE_HEAD_BYTES + CLIENT_LISTENER_ROUTE_BYTES_MAX] = {client->kind ==
@@ -73,6 +73,12 @@ static void pass_on(struct relay *relay, const struct asker *asker,
         1ull + authority_branch_of(replica_authority_now(relay->reads->replica), &asker->actor);
     size_t size = wire_encode(WIRE_observe_relay, &message, frame, FRAME_BYTES_MAX);
     MUST(size > 0);
+    if (payers.n > 0) {
+        const struct wire_claimed_relay claimed = {payers, span_of(frame, size)};
+        frame += size;
+        size = wire_encode(WIRE_claimed_relay, &claimed, frame, FRAME_BYTES_MAX - size);
+        MUST(size > 0);
+    }
     if (!sibling_send(relay->anti_entropy, span_of(frame, size)))
         reads_refuse(relay->reads, asker, APM_ERR_UNREACHABLE,
                      "apm2-anti-entropy is not running there, or is overloaded", NULL);
@@ -108,7 +114,30 @@ void relay_query(struct relay *relay, const struct client_ref *client, const str
         reads_refuse(reads, &asker, APM_ERR_NOT_FOUND,
                      "there is no such namespace: see apm2 namespace list", NULL);
     else
-        pass_on(relay, &asker, (struct wire_observe_relay){.args = request->args.text});
+        pass_on(relay, &asker, (struct wire_observe_relay){.args = request->args.text},
+                (struct blobs){.n = 0});
+}
+
+_Static_assert(FRAME_BYTES_MAX > 3 * CHUNK_ROOM_BYTES, "pass_on encodes a report twice");
+
+static void pass_report_on(struct relay *relay, const struct asker *asker,
+                           const struct wire_signed_report *report,
+                           struct wire_observe_relay message, uint64_t time_ms)
+{
+    const struct authority *authority = replica_authority(relay->reads->replica);
+    UNCLEARED uint8_t bytes[REPORT_PAYERS_MAX][REPORT_PAYER_BYTES_MAX];
+    struct report_payer payers[REPORT_PAYERS_MAX];
+    struct span records[REPORT_PAYERS_MAX];
+    const bool has_claims = core_set(relay->reads->driver->core)->rules >= RULES_LAWFUL_MERGE;
+    const uint32_t n = has_claims ? observations_payers(authority, report, time_ms, payers) : 0;
+
+    for (uint32_t i = 0; i < n; i++)
+        records[i] = observations_payer_encode(authority, &report->actor, &payers[i], bytes[i]);
+    if (has_claims && n == 0)
+        reads_refuse(relay->reads, asker, APM_ERR_TOO_LARGE,
+                     "the report counts against more than 32 quotas: split it by capability", NULL);
+    else
+        pass_on(relay, asker, message, (struct blobs){.n = n, .items = records});
 }
 
 void relay_report(struct relay *relay, const struct client_ref *client,
@@ -133,11 +162,13 @@ void relay_report(struct relay *relay, const struct client_ref *client,
         reads_refuse(reads, &asker, APM_ERR_DENIED, "only its author may hand in a report", NULL);
         return;
     }
+    const uint64_t time_ms = reads_now_ms(reads);
     const struct report_permit permit =
-        observations_permit(replica_authority(reads->replica), &report, reads_now_ms(reads));
+        observations_permit(replica_authority(reads->replica), &report, time_ms);
     if (permit.is_allowed) {
-        pass_on(relay, &asker,
-                (struct wire_observe_relay){.quota = permit.quota, .report = message->report});
+        pass_report_on(
+            relay, &asker, &report,
+            (struct wire_observe_relay){.quota = permit.quota, .report = message->report}, time_ms);
         return;
     }
     (void)snprintf(text, sizeof(text), "in the namespace %.*s, this key has no right %s for %.*s",
@@ -145,4 +176,34 @@ void relay_report(struct relay *relay, const struct client_ref *client,
                    report_right(permit.denied.op), (int)permit.denied.id.size,
                    (const char *)permit.denied.id.data);
     reads_refuse(reads, &asker, APM_ERR_DENIED, text, NULL);
+}
+
+/* A node that is behind or cut off cannot tell a forgotten key from one that it has not seen yet.
+ */
+static bool has_current_ledger(const struct reads *reads)
+{
+    const uint32_t n_heard = (uint32_t)__builtin_popcountll(peers_heard_set(reads->peers));
+
+    return n_heard >= quorum_size(core_set(reads->driver->core)->n) &&
+           reads->driver->view.is_caught_up &&
+           reads->driver->view.executed_height >= peers_tip_height(reads->peers);
+}
+
+void relay_check_claim(struct relay *relay, const struct client_ref *client,
+                       const struct wire_claim_query *query)
+{
+    const struct reads *reads = relay->reads;
+    uint8_t *frame = reads->clients->frame, bytes[CLAIM_BYTES_MAX];
+    struct wire_author_claim claim;
+
+    if (reads->driver->phase != NODE_RUNNING || !claim_decode(query->claim, &claim))
+        return;
+    const bool is_known =
+        observations_correct_claim(replica_authority(reads->replica), query->space, &claim);
+    const struct wire_claim_answer answer = {query->space, query->claim,
+                                             claim_encode(&claim, bytes), is_known};
+    if (is_known || has_current_ledger(reads))
+        clients_send(
+            reads->clients, client,
+            span_of(frame, wire_encode(WIRE_claim_answer, &answer, frame, FRAME_BYTES_MAX)));
 }

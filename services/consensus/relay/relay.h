@@ -28,6 +28,9 @@ void relay_report(struct relay *relay, const struct client_ref *client,
                   const struct key *connection, const struct wire_observe_report *message);
 void relay_query(struct relay *relay, const struct client_ref *client, const struct key *connection,
                  struct read_request *request);
+/* Anti-entropy asks what the ledger says about another validator's claim. */
+void relay_check_claim(struct relay *relay, const struct client_ref *client,
+                       const struct wire_claim_query *query);
 
 /* For messages of the local socket. Returns false if the message is not about anchors. */
 bool anchoring_take(struct relay *relay, const struct client_ref *client,
