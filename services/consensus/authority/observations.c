@@ -37,6 +37,11 @@ enum outcome observations_anchor(const struct act *act)
         return OUTCOME_BAD_PAYLOAD;
     if (asked->number <= newest->number || !hash_eq(&asked->follows, &newest->manifest))
         return OUTCOME_ANCHOR_OUTDATED;
+    /* A state that was merged by the rules 4 would lack the reports of the rules 5. */
+    if (act->authority->rules >= RULES_LAWFUL_MERGE &&
+        wire_decode_as(WIRE_sealed_cut, asked->cut, &(struct wire_sealed_cut){.horizon_ms = 0}) !=
+            WIRE_OK)
+        return OUTCOME_ANCHOR_OUTDATED;
     asked->signatures = span_of(NULL, 0);
     newest->number = asked->number;
     newest->seq = act->number;
