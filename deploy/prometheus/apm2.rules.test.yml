@@ -202,6 +202,26 @@ tests:
           - {labels: 'ALERTS{alertname="AntiEntropyDivergence", alertstate="firing", cluster="c", node_id="n2", severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="AntiEntropyDivergence", alertstate="firing", cluster="c", node_id="n2", severity="critical"}', value: 1}
 
+  - interval: 15s
+    input_series:
+      - {series: 'apm2_antientropy_merge_lag_seconds{cluster="c", node_id="n1"}', values: '11x40'}
+      - {series: 'apm2_antientropy_merge_lag_seconds{cluster="c", node_id="n2"}', values: '10x40'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2MergeLags", alertstate="firing"}
+        eval_time: 5m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2MergeLags", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
+
+  - interval: 15s
+    input_series:
+      - {series: 'apm2_antientropy_anchor_overdue_seconds{cluster="c", node_id="n1"}', values: '121x40'}
+      - {series: 'apm2_antientropy_anchor_overdue_seconds{cluster="c", node_id="n2"}', values: '120x40'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="Apm2AnchorsStopped", alertstate="firing"}
+        eval_time: 5m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Apm2AnchorsStopped", alertstate="firing", cluster="c", node_id="n1", severity="warning"}', value: 1}
+
   # A registry that does not run is another alert.
   - interval: 15s
     input_series:

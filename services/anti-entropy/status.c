@@ -132,6 +132,10 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
     buf_text(ret_body, ",\"share_full\":");
     buf_json_string(ret_body, log_text(author_beyond_share(&entropy->replicator.exchange.feeds)));
     put_full_shares(entropy, ret_body);
+    const struct worker_delays delays = worker_link_delays(&entropy->link);
+    buf_printf(ret_body, ",\"merge_lag_ms\":%llu,\"anchor_overdue_ms\":%llu",
+               (unsigned long long)delays.merge_lag_ms,
+               (unsigned long long)delays.anchor_overdue_ms);
     if (entropy->link.status_json != NULL)
         buf_printf(ret_body, ",\"anchor\":%s", entropy->link.status_json);
     buf_text(ret_body, ",\"catch_up\":");

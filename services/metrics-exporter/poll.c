@@ -92,6 +92,10 @@ static char *siblings_json(const struct exporter *exporter)
                   (json_int_t)metric_value(entropy, METRIC_conflicts_last_hour));
     json_object_set_new(report, "full_shares",
                         json_integer((json_int_t)metric_value(entropy, METRIC_shares_full)));
+    json_object_set_new(report, "merge_lag_s",
+                        json_integer((json_int_t)metric_value(entropy, METRIC_merge_lag)));
+    json_object_set_new(report, "anchor_overdue_s",
+                        json_integer((json_int_t)metric_value(entropy, METRIC_anchor_overdue)));
     char *text = json_dumps(report, JSON_COMPACT);
     json_decref(report);
     return text;

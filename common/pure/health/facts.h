@@ -140,6 +140,7 @@ struct facts {
     uint64_t n_connections, connections_max; /* of admitted clients; 0: the limit is not known */
 
     uint64_t n_full_shares; /* for observations, of any validator */
+    uint64_t merge_lag_s, anchor_overdue_s;
 
     uint64_t n_evidence; /* not acknowledged */
     uint32_t n_services;

@@ -5,6 +5,7 @@
 
 #include "common/pure/base/quantity.h"
 #include "common/pure/cert/cert.h"
+#include "common/pure/health/observation_delays.h"
 
 #define WORD(level) [LEVEL_##level]
 
@@ -388,6 +389,21 @@ static void judge_slowness(const struct facts *facts, struct verdict *verdict)
 
 /* ---- the rest of the node ---- */
 
+static void judge_observations(const struct facts *facts, struct verdict *verdict)
+{
+    if (facts->merge_lag_s > MERGE_LAG_MAX_S)
+        reason_ask(reason_add(verdict, LEVEL_DEGRADED,
+                              "the merge of observations lags by %" PRIu64 " s on %s",
+                              facts->merge_lag_s, facts->validators[facts->self].id),
+                   facts, "sync status");
+    if (facts->anchor_overdue_s > ANCHOR_OVERDUE_MAX_S)
+        reason_ask(reason_add(verdict, LEVEL_DEGRADED,
+                              "anchors of observations have stopped: %s has waited %" PRIu64
+                              " s for one",
+                              facts->validators[facts->self].id, facts->anchor_overdue_s),
+                   facts, "sync status");
+}
+
 static void judge_shares(const struct facts *facts, struct verdict *verdict)
 {
     uint64_t n = facts->n_full_shares;
@@ -492,6 +508,7 @@ void verdict_reach(const struct facts *facts, struct verdict *ret_verdict)
     }
     judge_evidence(facts, &verdict);
     judge_shares(facts, &verdict);
+    judge_observations(facts, &verdict);
     judge_connections(facts, &verdict);
     judge_crashes(facts, &verdict);
     judge_services(facts, &verdict);

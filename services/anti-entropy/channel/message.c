@@ -105,6 +105,7 @@ static void move_to_loop(struct tail *tail, struct to_loop *message)
     case TO_LOOP_HURRY:
     case TO_LOOP_GAP:
     case TO_LOOP_STRIKE:
+    case TO_LOOP_HEARTBEAT:
     case TO_LOOP_FREED:
         break;
     }

@@ -101,9 +101,10 @@ enum to_loop_kind {
     TO_LOOP_ADMITTED, /* a client's report may be written */
     TO_LOOP_ENDORSE,  /* a claim is to be written */
     TO_LOOP_STATUS,
-    TO_LOOP_FLOOR,  /* a feed's history up to a head is about to be dropped */
-    TO_LOOP_FREED,  /* some of that history has been dropped */
-    TO_LOOP_IMPORT, /* records of a backup are to be checked and stored */
+    TO_LOOP_HEARTBEAT, /* about once a second, also during long work */
+    TO_LOOP_FLOOR,     /* a feed's history up to a head is about to be dropped */
+    TO_LOOP_FREED,     /* some of that history has been dropped */
+    TO_LOOP_IMPORT,    /* records of a backup are to be checked and stored */
 };
 
 struct to_loop {
@@ -138,6 +139,9 @@ struct to_loop {
             const struct worker_status *figures;
             struct span json;
         } status;
+        struct worker_delays {
+            uint64_t merge_lag_ms, anchor_overdue_ms;
+        } heartbeat;
         struct raised_floor {
             struct hash feed;
             struct span head, edge;

@@ -9,6 +9,8 @@
 #include "common/pure/governance/rules.h"
 
 #define CONFIG_MS 500u
+/* Neither heartbeats nor turns are further apart, unless their thread stands still. */
+#define SILENCE_MAX_MS 3000u
 /* Of an anchor's event beside the feeds of its cut, and for each validator. */
 #define ANCHOR_BYTES 512u
 #define SIGNER_BYTES (APPROVAL_BYTES + sizeof(uint64_t))
@@ -84,12 +86,31 @@ static void tell_config(struct worker_link *link)
     free(config);
 }
 
+struct worker_delays worker_link_delays(const struct worker_link *link)
+{
+    struct worker_delays delays = link->delays;
+
+    if (link->silent_ms > SILENCE_MAX_MS)
+        delays.merge_lag_ms += link->silent_ms;
+    return delays;
+}
+
+static void watch_delays(struct worker_link *link, uint64_t passed_ms)
+{
+    if (passed_ms <= SILENCE_MAX_MS && feed_store_is_up(link->store))
+        link->silent_ms += passed_ms;
+    const struct worker_delays delays = worker_link_delays(link);
+    metric_set(link->env->metrics, METRIC_merge_lag, (double)delays.merge_lag_ms / 1000);
+    metric_set(link->env->metrics, METRIC_anchor_overdue, (double)delays.anchor_overdue_ms / 1000);
+}
+
 void worker_link_turn(struct worker_link *link, uint64_t now_ms)
 {
     const uint64_t news_ms = link->status.news_ms;
 
     if (now_ms < link->config_ms)
         return;
+    watch_delays(link, now_ms + CONFIG_MS - link->config_ms);
     link->config_ms = now_ms + CONFIG_MS;
     tell_config(link);
     metric_set(link->env->metrics, METRIC_unanchored,
@@ -221,6 +242,10 @@ static void take(struct worker_link *link, const struct to_loop *message)
         break;
     case TO_LOOP_STATUS:
         take_status(link, message->status.figures, message->status.json);
+        break;
+    case TO_LOOP_HEARTBEAT:
+        link->delays = message->heartbeat;
+        link->silent_ms = 0;
         break;
     case TO_LOOP_FLOOR:
         take_floor(link, &message->floor);

@@ -25,13 +25,17 @@ struct worker_link {
     struct worker_config config; /* as last sent */
     uint64_t config_ms;
     struct worker_status status;
-    char *status_json; /* NULL: none yet */
+    struct worker_delays delays; /* of the last heartbeat */
+    uint64_t silent_ms;          /* since then, while this loop and the database were running */
+    char *status_json;           /* NULL: none yet */
 };
 
 WARN_UNUSED enum apm_err worker_link_start(struct worker_link *link);
 void worker_link_stop(struct worker_link *link);
 /* Once the store is loaded. */
 void worker_link_turn(struct worker_link *link, uint64_t now_ms);
+/* A worker that has gone silent counts as a merge that lags. */
+struct worker_delays worker_link_delays(const struct worker_link *link);
 /* Passes on a peer's message about anchors. */
 void worker_link_pass(struct worker_link *link, uint32_t from, struct span frame);
 

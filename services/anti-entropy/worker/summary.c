@@ -10,6 +10,7 @@
 #include "common/platform/proof/entry_json.h"
 #include "common/platform/proof/proof.h"
 
+#define BEAT_MS 1000u
 #define BUSY_MS 1000u
 
 static void read_loads(struct merged_state *state, struct worker_status *status)
@@ -95,4 +96,17 @@ void summary_turn(struct summary *summary)
         feed_pruner_wake(summary->pruner);
         tell_status(summary, n_unmerged);
     }
+}
+
+void summary_beat(struct summary *summary)
+{
+    const struct merged_state *state = summary->state;
+    const uint64_t now_ms = clock_mono_ms(), due_ms = summary->anchorer->due_ms;
+
+    if (now_ms < summary->beat_ms)
+        return;
+    summary->beat_ms = now_ms + BEAT_MS;
+    merged_emit(summary->state,
+                (struct to_loop){.kind = TO_LOOP_HEARTBEAT,
+                                 .heartbeat = {state->lag_ms, due_ms != 0 ? now_ms - due_ms : 0}});
 }

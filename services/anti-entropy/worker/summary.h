@@ -15,10 +15,13 @@ struct summary {
     const struct anchorer *anchorer;
     struct feed_pruner *pruner;
 
+    uint64_t beat_ms;   /* the next heartbeat is not before then */
     uint64_t sent_ms;   /* 0: the next turn sends one */
     uint64_t sent_news; /* a checksum of what that one was made from */
 };
 
+/* Reads no table, so it may be called in a pause of long work. */
+void summary_beat(struct summary *summary);
 void summary_turn(struct summary *summary);
 
 #endif

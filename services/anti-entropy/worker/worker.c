@@ -98,6 +98,7 @@ static void serve_clients(void *context)
 
     if (!channel_wait(worker->channel, 0))
         tables_fail(worker->merger.state.tables, "the service is stopping");
+    summary_beat(&worker->summary);
     take_urgent(worker);
     requests_serve(&worker->requests);
 }

@@ -1,5 +1,6 @@
 #include <stdio.h>
 
+#include "common/pure/health/observation_delays.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -81,6 +82,18 @@ static void print_anchor(const json_t *anchor)
     }
 }
 
+static void print_delays(const json_t *status)
+{
+    const unsigned long long lag_s = json_u64(status, "merge_lag_ms") / 1000;
+    const unsigned long long overdue_s = json_u64(status, "anchor_overdue_ms") / 1000;
+
+    if (lag_s > 0)
+        print_field("merge_lag", "%llu s", lag_s);
+    if (overdue_s > ANCHOR_OVERDUE_MAX_S)
+        print_field("anchor_overdue", "%llu s: a quorum has to run consensus and anti-entropy",
+                    overdue_s);
+}
+
 static void print_text(const json_t *body)
 {
     const json_t *run = json_object_get(body, "catch_up");
@@ -98,6 +111,7 @@ static void print_text(const json_t *body)
         print_field("damaged", "%llu feeds%s", (unsigned long long)json_u64(body, "damaged"),
                     json_flag(body, "healing") ? "; one waits until a peer has all of it"
                                                : ", fetched again from peers");
+    print_delays(body);
     print_forked(body);
     print_anchor(json_object_get(body, "anchor"));
     print_full_shares(json_object_get(body, "full_shares"));

@@ -50,6 +50,8 @@ enum apm_err query_siblings(struct status *status, struct query_args *args, stru
                                       .n_evidence = number(body, "evidence"),
                                       .n_conflicts = number(body, "conflicts")};
     report->n_full_shares = number(body, "full_shares");
+    report->merge_lag_s = number(body, "merge_lag_s");
+    report->anchor_overdue_s = number(body, "anchor_overdue_s");
     json_array_foreach(json_object_get(body, "services"), i, row)
     {
         if (report->n == SERVICES_MAX)
@@ -75,6 +77,8 @@ static void add_siblings(const struct status *status, uint64_t now_ms, struct fa
         return;
     }
     facts->n_full_shares = report->n_full_shares;
+    facts->merge_lag_s = report->merge_lag_s;
+    facts->anchor_overdue_s = report->anchor_overdue_s;
     facts->n_evidence = report->n_evidence;
     facts->n_conflicts = report->n_conflicts;
     for (uint32_t i = 0; i < report->n; i++) {

@@ -38,7 +38,7 @@
 struct sibling_report {
     uint64_t heard_ms; /* 0: never */
     uint64_t n_evidence, n_conflicts;
-    uint64_t n_full_shares;
+    uint64_t n_full_shares, merge_lag_s, anchor_overdue_s;
     uint32_t n;
     struct sibling_state {
         char name[32];

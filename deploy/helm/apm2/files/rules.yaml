@@ -194,6 +194,26 @@ spec:
           labels: {severity: critical}
           annotations: *conflicts
 
+        - alert: Apm2MergeLags
+          expr: max by (cluster, job, instance, node_id) (apm2_antientropy_merge_lag_seconds) > 10
+          for: 20s
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.node_id }} merges observations {{ $value | humanizeDuration }} late"
+            description: "Its reads of observations wait or fail, and writers are slowed down."
+            command: apm2 sync status
+            runbook: apm2mergelags
+
+        - alert: Apm2AnchorsStopped
+          expr: max by (cluster, job, instance, node_id) (apm2_antientropy_anchor_overdue_seconds) > 120
+          for: 20s
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.node_id }} has waited {{ $value | humanizeDuration }} for an anchor"
+            description: "New observations cannot be proved or become final, and the shares fill up."
+            command: apm2 sync status
+            runbook: apm2anchorsstopped
+
         # Each node that sees a difference reports it. The one that differs from most is the odd one.
         - alert: Apm2StatesDiffer
           expr: max by (cluster, job, instance, node_id) (apm2_state_differing_validators) > 0
