@@ -11,6 +11,7 @@ platform_sources = files(
   'keys/encrypted_key.c', 'keys/genesis_read.c', 'keys/genesis_unique.c', 'keys/kernel_schema.c',
   'keys/keyfile.c', 'keys/keygen.c', 'keys/membership.c', 'keys/passphrase.c', 'keys/pkcs8.c',
   'keys/key_text.c', 'keys/lineage.c', 'keys/pem.c', 'keys/private_file.c', 'keys/succession.c',
+  'observe/record_merge.c', 'observe/values_digest.c',
   'proof/entry_json.c', 'proof/observation_proof.c',
   'proof/proof_content.c', 'proof/proof_read.c', 'proof/proof_report.c', 'proof/proof_verify.c',
   'proof/proof_write.c', 'proof/record_proof.c', 'schema/record_json.c',

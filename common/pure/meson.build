@@ -15,7 +15,7 @@ pure_sources = files(
   'cert/members.c', 'cert/recovery_expiry.c', 'cert/statement.c', 'cert/verify.c',
   'proof/claim.c', 'proof/inclusion.c', 'proof/proof_verdict.c',
   'evidence/evidence.c', 'evidence/signed_message.c',
-  'feed/feed.c', 'feed/feed_share.c', 'feed/want.c', 'fold/fold.c',
+  'feed/feed.c', 'feed/feed_share.c', 'feed/want.c', 'fold/fold.c', 'conflict/conflict.c',
   'observe/cut.c', 'observe/entry.c', 'observe/merge.c',
   'observe/authors.c', 'observe/claim.c', 'observe/merge_rows.c', 'observe/merge_rules_4.c',
   'observe/merge_upkeep.c', 'observe/register.c', 'observe/removal.c', 'observe/sum.c',

@@ -26,7 +26,7 @@ static void anti_entropy_turn(void *state, uint64_t now_ms)
     if (membership_has_changed(&entropy->roster.members, now_ms))
         anti_entropy_follow(entropy);
     watch_database(entropy);
-    conflict_tally_show(&entropy->conflicts);
+    conflict_tally_turn(&entropy->conflicts, now_ms);
     (void)bus_turn(entropy->peers.bus, now_ms);
     registry_relay_turn(&entropy->relay, now_ms);
     if (!feed_store_is_loaded(entropy->store))

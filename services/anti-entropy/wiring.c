@@ -53,7 +53,6 @@ static void wire_clients(struct anti_entropy *entropy)
     entropy->writer.store = entropy->store;
     entropy->writer.replicator = &entropy->replicator;
     entropy->writer.shares = &entropy->shares;
-    entropy->writer.conflicts = &entropy->conflicts;
     entropy->writer.settled = relayed_settle;
     entropy->writer.context = &entropy->relayed;
 

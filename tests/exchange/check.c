@@ -4,8 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/observe/record_merge.h"
+#include "common/platform/observe/values_digest.h"
 #include "common/pure/base/must.h"
-#include "common/pure/fold/fold.h"
 
 /* An answer that was lost is missed when its request expires. */
 #define MISSED_AFTER_MS 6000u
@@ -38,28 +39,18 @@ void check_accusation(struct world *world, const struct node *by, uint32_t whom,
 
 /* ---- equal state ---- */
 
-struct folding {
-    struct fold_version *versions;
-    uint32_t n, max;
-};
-
-static void add_record(struct folding *folding, struct span bytes)
+static void add_record(struct record_merge *merge, struct span bytes)
 {
     struct wire_feed_record record;
 
-    if (folding->n == folding->max) {
-        folding->max = folding->max * 2 + 256;
-        folding->versions = realloc(folding->versions, folding->max * sizeof(folding->versions[0]));
-        MUST(folding->versions != NULL);
-    }
     MUST(wire_decode_as(WIRE_feed_record, bytes, &record) == WIRE_OK);
-    folding->n += fold_version_of(&record, bytes, &folding->versions[folding->n]);
+    (void)record_merge_add(merge, &record, bytes, false);
 }
 
 /* Of all that is durable at the node, without feeds of which their author signed two. */
-static struct hash fold_of(const struct node *node)
+static struct hash digest_of(const struct node *node)
 {
-    struct folding folding = {NULL, 0, 0};
+    struct record_merge *merge = record_merge_new(false);
 
     for (uint32_t i = 0; i < node->shelf.n; i++) {
         const struct shelf_feed *feed = &node->shelf.feeds[i];
@@ -68,11 +59,12 @@ static struct hash fold_of(const struct node *node)
         if (strcmp(feed->space, "forked") == 0)
             continue;
         while (feed_records_next(span_of(feed->records, feed->n_bytes), &cursor, &bytes))
-            add_record(&folding, bytes);
+            add_record(merge, bytes);
     }
-    uint32_t n = fold_settle(folding.versions, folding.n);
-    struct hash digest = fold_digest(folding.versions, n);
-    free(folding.versions);
+    json_t *values = record_merge_values(merge);
+    const struct hash digest = values_digest(values);
+    json_decref(values);
+    record_merge_destroy(&merge);
     return digest;
 }
 
@@ -95,7 +87,7 @@ bool check_is_equal(struct world *world)
     for (uint32_t i = 0; i < world->n; i++) {
         if (world->nodes[i].lies != 0)
             continue;
-        struct hash digest = fold_of(&world->nodes[i]);
+        struct hash digest = digest_of(&world->nodes[i]);
         if (!is_first && !hash_eq(&digest, &first))
             return false;
         first = digest;

@@ -299,7 +299,8 @@ struct table_rows tables_put_conflicts(struct tables *tables, const struct table
     return (struct table_rows){.n = 0};
 }
 
-void tables_end_conflicts(struct tables *tables, const uint64_t *branches, uint32_t n)
+struct table_rows tables_end_conflicts(struct tables *tables, const uint64_t *branches, uint32_t n)
 {
     (void)tables, (void)branches, (void)n;
+    return (struct table_rows){.n = 0};
 }

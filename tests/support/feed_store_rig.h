@@ -27,7 +27,6 @@ static enum apm_err failure;
 static uint32_t n_feeds_loaded;
 static uint64_t loaded_size;
 static uint32_t n_done;
-static uint64_t n_conflicts;
 
 /* ---- what the store tells ---- */
 
@@ -55,8 +54,6 @@ static inline void on_done(void *context, struct batch *batch)
 {
     (void)context;
     feed_settle(&feeds, batch->feed, &batch->edge, batch_head(batch));
-    for (enum metric_label i = 0; i < LABEL_END; i++)
-        n_conflicts += batch->n_conflicts[i];
     batch_destroy(&batch);
     n_done++;
 }

@@ -76,3 +76,13 @@ void values_json_extend(json_t *values, const json_t *page)
             json_array_append(values, value);
     }
 }
+
+void sides_json_add(json_t *sides, json_t *side, bool has_won)
+{
+    size_t at = json_array_size(sides);
+
+    while (at > 0 && json_u64(json_array_get(sides, at - 1), "time_ms") > json_u64(side, "time_ms"))
+        at--;
+    json_object_set_new(side, "won", json_boolean(has_won));
+    json_array_insert_new(sides, at, side);
+}

@@ -21,6 +21,8 @@ json_t *entry_names_json(const struct wire_state_entry *entry);
 /* Both together. */
 json_t *entry_json(const struct wire_state_entry *entry);
 
+/* Inserts a side of a conflict in the order of time, and takes its reference. */
+void sides_json_add(json_t *sides, json_t *side, bool has_won);
 /* Appends a page of values, and joins the parts of a large set. */
 void values_json_extend(json_t *values, const json_t *page);
 

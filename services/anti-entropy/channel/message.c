@@ -78,7 +78,7 @@ static void move_to_loop(struct tail *tail, struct to_loop *message)
         move_span(tail, &message->align.other_head);
         break;
     case TO_LOOP_CONFLICT:
-        move_span(tail, &message->conflict_kind);
+        move_span(tail, &message->conflict.kind);
         break;
     case TO_LOOP_REPLY:
         move_span(tail, &message->reply.body);

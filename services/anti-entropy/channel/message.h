@@ -96,7 +96,7 @@ enum to_loop_kind {
     TO_LOOP_HURRY,    /* peers have records that are needed here */
     TO_LOOP_GAP,      /* this node will never see some records */
     TO_LOOP_STRIKE,   /* a validator has misbehaved */
-    TO_LOOP_CONFLICT, /* a new one, to be counted */
+    TO_LOOP_CONFLICT, /* the list of conflicts has gained or lost one */
     TO_LOOP_REPLY,    /* ends a client's request */
     TO_LOOP_ADMITTED, /* a client's report may be written */
     TO_LOOP_ENDORSE,  /* a claim is to be written */
@@ -120,7 +120,10 @@ struct to_loop {
             uint32_t peer;
             const char *what; /* a literal */
         } strike;
-        struct span conflict_kind;
+        struct {
+            struct span kind;
+            int32_t change; /* 1 or -1 */
+        } conflict;
         struct client_reply {
             uint64_t ticket;
             enum apm_err error;

@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/event/approval.h"
@@ -200,12 +201,6 @@ static void send_to_peer(struct worker_link *link, const struct peer_frame *to)
         (void)bus_send_bulk(link->peers->bus, UINT64_C(1) << to->peer, to->frame);
 }
 
-static void count_conflict(struct worker_link *link, struct span kind)
-{
-    conflict_tally_add(link->conflicts, metric_pair_label(fold_rule_name(fold_rule_of(kind)), kind),
-                       1);
-}
-
 static void take(struct worker_link *link, const struct to_loop *message)
 {
     switch (message->kind) {
@@ -229,7 +224,8 @@ static void take(struct worker_link *link, const struct to_loop *message)
                           message->strike.what);
         break;
     case TO_LOOP_CONFLICT:
-        count_conflict(link, message->conflict_kind);
+        conflict_tally_change(link->conflicts, message->conflict.kind, message->conflict.change,
+                              clock_mono_ms());
         break;
     case TO_LOOP_REPLY:
         relayed_reply(link->relayed, &message->reply);

@@ -1,27 +1,31 @@
 /*
  * conflict_tally - counts conflicts for the metrics. The last hour's count is kept in a file, so it
  * survives a restart.
+ *
+ * While records arrive, the list of conflicts also shrinks: a branch is continued, or a missing
+ * link arrives. So its growth is counted only once the list has been still for a moment.
  */
 #ifndef APM2_ANTI_ENTROPY_CONFLICT_TALLY_H
 #define APM2_ANTI_ENTROPY_CONFLICT_TALLY_H
 
 #include "common/platform/service/service.h"
 #include "services/anti-entropy/replication/hour_tally.h"
-#include "services/anti-entropy/store/batch.h"
 
 struct conflict_tally {
     /* Borrowed. */
     struct service_env *env;
 
     struct hour_tally hour;
+    int64_t growth[LABEL_END];                /* not counted yet */
+    uint64_t first_change_ms, last_change_ms; /* of that growth; 0: there is none */
 };
 
-/* A batch is durable: the conflicts that came with it are counted, once. */
-void conflict_tally_count(struct conflict_tally *tally, const struct batch *batch);
+void conflict_tally_change(struct conflict_tally *tally, struct span kind, int32_t change,
+                           uint64_t now_ms);
+/* Counts at once. */
 void conflict_tally_add(struct conflict_tally *tally, enum metric_label kind, uint64_t n);
-/* Those of the last hour, which the process before this one counted. */
+/* Reads those of the last hour, which the process before this one counted. */
 void conflict_tally_recall(struct conflict_tally *tally);
-/* Brings the gauge of the last hour up to date. */
-void conflict_tally_show(struct conflict_tally *tally);
+void conflict_tally_turn(struct conflict_tally *tally, uint64_t now_ms);
 
 #endif

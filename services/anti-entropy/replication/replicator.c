@@ -24,7 +24,6 @@ static void on_written(void *context, struct batch *batch)
 
     replicator->peers->counts.records_in += batch->n;
     data_peers_count_in(replicator->peers, batch->records.size);
-    conflict_tally_count(replicator->conflicts, batch);
     replicator_written(replicator, batch);
     batch_destroy(&batch);
 }

@@ -15,16 +15,6 @@
 
 /* ---- conflicts ---- */
 
-static void add_side(json_t *sides, json_t *side, bool has_won)
-{
-    size_t at = json_array_size(sides);
-
-    while (at > 0 && json_u64(json_array_get(sides, at - 1), "time_ms") > json_u64(side, "time_ms"))
-        at--;
-    json_object_set_new(side, "won", json_boolean(has_won));
-    json_array_insert_new(sides, at, side);
-}
-
 static void add_conflict(struct reading *reading, struct span object, uint64_t since_ms)
 {
     struct table_rows rows = tables_conflict_sides(reading->state->tables, object, since_ms);
@@ -39,16 +29,16 @@ static void add_conflict(struct reading *reading, struct span object, uint64_t s
         /* An anchor may have chosen the value that had lost here. */
         if (json_u64(side, "time_ms") != json_u64(winner, "time_ms") ||
             !json_equal(json_object_get(side, "value"), json_object_get(winner, "value")))
-            add_side(sides, json_incref(side), false);
+            sides_json_add(sides, json_incref(side), false);
         json_decref(side);
     }
     if (json_array_size(sides) > 0) {
         json_t *conflict = entry_names_json(&lost);
-        add_side(sides,
-                 json_pack("{s:O, s:O, s:O}", "value", json_object_get(winner, "value"), "author",
-                           json_object_get(winner, "author"), "time_ms",
-                           json_object_get(winner, "time_ms")),
-                 true);
+        sides_json_add(sides,
+                       json_pack("{s:O, s:O, s:O}", "value", json_object_get(winner, "value"),
+                                 "author", json_object_get(winner, "author"), "time_ms",
+                                 json_object_get(winner, "time_ms")),
+                       true);
         json_object_set(conflict, "sides", sides);
         reading_add(reading, conflict);
     }

@@ -8,7 +8,6 @@
 #ifndef APM2_ANTI_ENTROPY_BATCH_H
 #define APM2_ANTI_ENTROPY_BATCH_H
 
-#include "common/platform/metric/metric.h"
 #include "common/platform/os/buf.h"
 #include "services/anti-entropy/core/feeds.h"
 
@@ -33,8 +32,7 @@ struct batch {
     uint8_t held[CHUNK_RECORDS_MAX];
     uint8_t head[FEED_HEAD_BYTES_MAX];
     size_t head_size;
-    uint64_t first_arrival;          /* set by the store, once */
-    uint64_t n_conflicts[LABEL_END]; /* likewise: with records that are here already */
+    uint64_t first_arrival; /* set by the store, once */
     void (*done)(void *context, struct batch *batch);
     void *context;
     struct put *puts; /* writers that wait for an answer; NULL for a chunk */

@@ -12,22 +12,6 @@
 
 #define IF_FENCED DB_IF_FENCED(FENCE)
 #define RECORD_COLUMNS "arrival, feed, seq, held, hlc, record"
-#define TWIN "SELECT kind, arrival, replaces, content, name, place, hlc, hash FROM feed_record"
-/* An author can make any number of twins, and comparing them takes the square of that. So only so
- * many are looked at, of one record and for one write; beyond that, conflicts may go uncounted. */
-#define TWINS_MAX "64"
-#define TWINS_IN_WRITE_MAX "2048"
-#define TWINS_OF(record)                                                                           \
-    TWIN " WHERE replaces = " record ".replaces AND content = " record ".content LIMIT " TWINS_MAX
-#define TWINS_OF_R TWINS_OF("r")
-#define TWINS_OF_T TWINS_OF("t")
-/* Among the records that have arrived so: `t` is replaced, and has a later twin. */
-#define IS_BRANCH(arrived)                                                                         \
-    "(t.arrival " arrived " AND EXISTS (SELECT 1 FROM feed_record AS o WHERE o.replaces = t.name"  \
-    " AND o.arrival + 0 " arrived " OFFSET 0) AND EXISTS (SELECT 1 FROM (" TWINS_OF_T ") AS o"     \
-    " WHERE o.arrival " arrived " AND (o.place, o.hlc, o.hash) > (t.place, t.hlc, t.hash)))"
-#define IS_BRANCH_NOW IS_BRANCH("<= $2::bigint")
-#define WAS_BRANCH IS_BRANCH("< $1::bigint")
 #define INSERT_RECORDS                                                                             \
     "INSERT INTO feed_record (feed, namespace, seq, kind, key, hlc, hash,"                         \
     " record, held, arrival, object, place, replaces, content, name)"                              \
@@ -89,27 +73,6 @@ const struct db_statement feed_store_statements[STORE_STATEMENTS] = {
          "INSERT INTO feed_head (feed, size, root, head)"
          " SELECT $2::bytea, $3::bigint, $4::bytea, $5::bytea WHERE " IF_FENCED
          " ON CONFLICT (feed, size) DO UPDATE SET root = excluded.root, head = excluded.head"},
-    /* What the arrivals $1 to $2 add to n_conflicts of fold_conflict_of, so the sum does not depend
-     * on their order. First those that replace a record by another content than all before them.
-     * Then the twins that they make a branch: their own twins, and those that they replace.
-     * Earlier ones are found by what they replace: "+ 0" keeps the server from reading everything
-     * that arrived before, as it likes to for a new table. "OFFSET 0" keeps it to the indexes. */
-    [STORE_COUNT_CONFLICTS] =
-        {"count_conflicts",
-         "WITH siblings AS (SELECT kind, arrival, replaces, content FROM feed_record AS r"
-         " WHERE arrival BETWEEN $1::bigint AND $2::bigint AND EXISTS (SELECT 1 FROM feed_record"
-         " AS o WHERE o.replaces = r.replaces AND o.arrival + 0 < r.arrival OFFSET 0)),"
-         " twins AS ((SELECT t.* FROM (SELECT DISTINCT replaces, content FROM siblings) AS r,"
-         " LATERAL (" TWINS_OF_R ") AS t LIMIT " TWINS_IN_WRITE_MAX ")"
-         " UNION (SELECT t.* FROM (SELECT p.* FROM (SELECT DISTINCT replaces FROM feed_record"
-         " WHERE arrival BETWEEN $1::bigint AND $2::bigint) AS r, LATERAL (" TWIN
-         " WHERE name = r.replaces LIMIT " TWINS_MAX ") AS p LIMIT " TWINS_IN_WRITE_MAX ") AS t"
-         " WHERE EXISTS (SELECT 1 FROM (" TWINS_OF_T ") AS o WHERE o.name <> t.name)))"
-         " SELECT kind, count(*) FROM (SELECT kind FROM siblings AS r WHERE NOT EXISTS (SELECT 1"
-         " FROM feed_record AS o WHERE o.replaces = r.replaces AND o.content = r.content"
-         " AND o.arrival + 0 < r.arrival OFFSET 0)"
-         " UNION ALL SELECT kind FROM twins AS t WHERE " IS_BRANCH_NOW " AND NOT " WAS_BRANCH
-         ") AS counted GROUP BY kind"},
     [STORE_MARK_FORK] = {"mark_fork", "UPDATE feed SET fork_at = $3::bigint WHERE feed = $2::bytea"
                                       " AND fork_at IS NULL AND " IF_FENCED},
     /* Rows that are there keep their arrival, so collectors do not get them again. */
@@ -157,8 +120,8 @@ const struct db_statement feed_store_statements[STORE_STATEMENTS] = {
                            " AND kind = $3::text AND key = $4::text AND key <> ''"
                            " AND feed = $1::bytea ORDER BY arrival DESC LIMIT 1"},
 
-    /* The last record of each object as fold_age_cmp has it, empty if there is none. The index ends
-     * the search for the last stamp at the first row. */
+    /* The last record of each object as entry_age_cmp has it, empty if there is none. The index
+     * ends the search for the last stamp at the first row. */
     [STORE_GET_WINNERS] =
         {"get_winners",
          "SELECT w.hash, w.place, w.content, (SELECT entry FROM feed_state WHERE key = slot AND "

@@ -17,7 +17,6 @@ enum store_statement {
     STORE_PUT_FEED,
     STORE_PUT_RECORDS,
     STORE_PUT_HEAD,
-    STORE_COUNT_CONFLICTS,
     STORE_MARK_FORK,
     STORE_MEND_RECORDS,
     STORE_CUT_FEED,
@@ -68,7 +67,6 @@ struct feed_store {
     uint64_t dropped;
     struct db_array seqs, kinds, keys, hlcs, hashes, records, helds, arrivals; /* scratch */
     struct db_array objects, places, replaces, contents, names;
-    bool has_claims; /* some of their records can conflict */
 
     struct read_slot reads[STORE_READS_MAX];
 };

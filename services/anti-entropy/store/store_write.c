@@ -6,6 +6,7 @@
  */
 #include "services/anti-entropy/store/store_state.h"
 
+#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/fold/fold.h"
 
@@ -65,17 +66,19 @@ void write_release(struct feed_store *store)
 
 struct store_marks feed_store_marks_of(const struct wire_feed_record *record, struct span bytes)
 {
-    struct fold_version claim;
+    const enum fold_rule rule = fold_rule_of(record->kind);
+    const bool is_first = rule == FOLD_ONCE || hash_is_zero(&record->prev);
 
-    if (!fold_claim_of(record, bytes, &claim))
+    if (record->key.size == 0 || (rule != FOLD_LWW && rule != FOLD_ONCE))
         return (struct store_marks){.object = 0};
-    const struct hash name = fold_name_of(&claim);
+    const struct hash object = fold_object_of(record), id = merkle_leaf(bytes),
+                      content = hash_bytes(record->payload);
     return (struct store_marks){
-        .object = fold_mark(&claim.object),
-        .place = claim.place,
-        .replaces = fold_mark(&claim.replaces),
-        .content = fold_mark(&claim.slot),
-        .name = fold_mark(&name),
+        .object = fold_mark(&object),
+        .place = rule == FOLD_LWW && record->place > record->hlc ? record->place : record->hlc,
+        .replaces = is_first ? fold_mark(&object) : fold_name_of(&object, &record->prev),
+        .content = fold_mark(&content),
+        .name = fold_name_of(&object, &id),
     };
 }
 
@@ -84,7 +87,6 @@ static void add_marks(struct feed_store *store, const struct wire_feed_record *r
 {
     const struct store_marks marks = feed_store_marks_of(record, bytes);
 
-    store->has_claims |= marks.object != 0;
     db_array_add_u64(&store->objects, marks.object);
     db_array_add_u64(&store->places, marks.place);
     db_array_add_u64(&store->replaces, marks.replaces);
@@ -122,7 +124,6 @@ static void put_records(struct feed_store *store, const struct batch *batch, str
     struct span bytes;
 
     each_array(store, db_array_clear);
-    store->has_claims = false;
     for (uint32_t i = 0; feed_records_next(buf_span(&batch->records), &cursor, &bytes); i++)
         add_record(store, batch, i, bytes);
     const struct db_param params[] = {
@@ -145,28 +146,6 @@ static void put_records(struct feed_store *store, const struct batch *batch, str
     };
     run(store, batch->kind == BATCH_MEND ? STORE_MEND_RECORDS : STORE_PUT_RECORDS, params,
         N_ELEMENTS(params));
-}
-
-static void on_conflicts(void *context, enum apm_err err, const struct db_rows *rows)
-{
-    struct batch *batch = context;
-
-    for (uint32_t i = 0; err == APM_OK && i < db_rows_n(rows); i++) {
-        struct span kind = db_get_bytes(rows, i, 0);
-        const char *resolution = fold_rule_name(fold_rule_of(kind));
-        batch->n_conflicts[metric_pair_label(resolution, kind)] += db_get_u64(rows, i, 1);
-    }
-}
-
-/* In the same transaction, which may run again: it counts from 0 each time. */
-static void count_conflicts(struct feed_store *store, struct batch *batch)
-{
-    const struct db_param params[] = {db_u64(batch->first_arrival),
-                                      db_u64(batch->first_arrival + batch->n - 1)};
-
-    memset(batch->n_conflicts, 0, sizeof(batch->n_conflicts));
-    db_run(store->writer, &(struct db_call){STORE_COUNT_CONFLICTS, N_ELEMENTS(params), params,
-                                            on_conflicts, batch});
 }
 
 static void put_feed(struct feed_store *store, const struct batch *batch, struct db_param epoch)
@@ -243,8 +222,6 @@ static void put_batch(struct feed_store *store, struct batch *batch, struct db_p
     case BATCH_RECORDS:
     case BATCH_MEND:
         put_records(store, batch, epoch);
-        if (batch->kind == BATCH_RECORDS && store->has_claims)
-            count_conflicts(store, batch);
         put_feed(store, batch, epoch);
         break;
     case BATCH_FORK:

@@ -97,7 +97,8 @@ struct table_rows tables_authors(struct tables *tables);
  * Returns the new ones. */
 struct table_rows tables_put_conflicts(struct tables *tables, const struct table_row *rows,
                                        uint32_t n);
-void tables_end_conflicts(struct tables *tables, const uint64_t *branches, uint32_t n);
+/* Returns those that were listed. */
+struct table_rows tables_end_conflicts(struct tables *tables, const uint64_t *branches, uint32_t n);
 /* At most `limit` objects, as `key`, from `from` to below `to` that have lost a value since then.
  */
 struct table_rows tables_conflict_objects(struct tables *tables, struct span from, struct span to,

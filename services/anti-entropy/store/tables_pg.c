@@ -453,16 +453,20 @@ struct table_rows tables_put_conflicts(struct tables *tables, const struct table
     return change_rows(tables, sql, rows, n);
 }
 
-void tables_end_conflicts(struct tables *tables, const uint64_t *branches, uint32_t n)
+struct table_rows tables_end_conflicts(struct tables *tables, const uint64_t *branches, uint32_t n)
 {
     struct db_array array;
 
     db_array_init(&array, DB_OF_U64);
     for (uint32_t i = 0; i < n; i++)
         db_array_add_u64(&array, branches[i]);
-    tables_write(tables, TABLES_SQL("DELETE FROM feed_conflict WHERE branch = ANY ($1::bigint[])",
-                                    db_array_param(&array)));
+    const struct table_rows rows = tables_change(
+        tables,
+        TABLES_SQL(
+            "DELETE FROM feed_conflict WHERE branch = ANY ($1::bigint[]) RETURNING object, entry",
+            db_array_param(&array)));
     db_array_release(&array);
+    return rows;
 }
 
 struct table_rows tables_conflict_objects(struct tables *tables, struct span from, struct span to,

@@ -392,7 +392,6 @@ static void on_done(void *context, struct batch *batch)
 
     replicator_written(writer->replicator, batch);
     batch->feed->moving = NULL;
-    conflict_tally_count(writer->conflicts, batch);
     answer_all(writer, batch);
     batch_destroy(&batch);
 }

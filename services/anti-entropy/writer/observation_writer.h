@@ -48,7 +48,6 @@ struct observation_writer {
     struct feed_store *store;
     struct replicator *replicator;
     const struct shares *shares;
-    struct conflict_tally *conflicts;
 
     /* Gets the answers for relayed reports. */
     void (*settled)(void *context, uint64_t ticket, enum apm_err err,

@@ -54,15 +54,14 @@ static void replay(struct observer *observer)
     struct wire_observe_list list = {.limit = UINT64_MAX,
                                      .space = log_text(observer->query.space),
                                      .kind = log_text(observer->query.kind)};
-    struct observed_state state;
+    struct observed_state state = {.merge = record_merge_new(true)};
 
-    if (observed_state_read(observer->invocation, &list, OBSERVED_CLAIMS, &state,
-                            &observer->error) == APM_OK) {
-        json_t *all = observed_conflicts_json(&state, observer->query.since_ms);
+    if (observed_state_read(observer->invocation, &list, &state, &observer->error) == APM_OK) {
+        json_t *all = record_merge_conflicts(state.merge, observer->query.since_ms);
         print(observer->invocation, all);
         json_decref(all);
     }
-    observed_state_release(&state);
+    record_merge_destroy(&state.merge);
 }
 
 int cmd_observe_conflicts(const struct invocation *invocation)

@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/observe/values_digest.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/known_namespace.h"
@@ -63,37 +64,6 @@ static void print(const struct observer *observer, const struct state *state)
         observer_print_nodes(state->n_nodes);
 }
 
-/* Puts the values into the order of common/pure/fold, which the digest follows. */
-static void settle(struct state *state)
-{
-    json_t *sorted = json_array();
-    struct buf list = {.max = SIZE_MAX / 8};
-
-    for (size_t i = 0; i < json_array_size(state->values); i++) {
-        json_t *value = json_array_get(state->values, i),
-               *slots = json_object_get(value, "versions");
-        const struct wire_feed_record names = {.space = log_text(json_text(value, "namespace")),
-                                               .kind = log_text(json_text(value, "kind")),
-                                               .key = log_text(json_text(value, "id"))};
-        struct fold_version version = {.object = fold_object_of(&names), .record = value};
-        for (void *at = json_object_iter(slots); at != NULL; at = json_object_iter_next(slots, at))
-            if (hex_decode(json_object_iter_key(at), sizeof(version.slot), &version.slot) &&
-                json_hex(json_object_iter_value(at), sizeof(version.id), &version.id))
-                (void)buf_append(&list, &version, sizeof(version));
-        json_object_del(value, "versions");
-    }
-    struct fold_version *versions = (void *)list.data;
-    const uint32_t n = (uint32_t)(list.size / sizeof(*versions));
-    fold_sort(versions, n);
-    state->digest = fold_digest(versions, n);
-    for (uint32_t i = 0; i < n; i++)
-        if (i == 0 || versions[i].record != versions[i - 1].record)
-            json_array_append(sorted, versions[i].record);
-    json_decref(state->values);
-    state->values = sorted;
-    buf_release(&list);
-}
-
 static void read_stored(struct observer *observer, struct state *state)
 {
     observer->wants_versions = true;
@@ -109,7 +79,7 @@ static void read_stored(struct observer *observer, struct state *state)
         json_decref(page);
     } while (observer->after != NULL);
     if (observer->session.session == NULL)
-        settle(state);
+        state->digest = values_digest(state->values);
 }
 
 static void replay(struct observer *observer, struct state *state)
@@ -119,15 +89,14 @@ static void replay(struct observer *observer, struct state *state)
                                      .space = log_text(query->space),
                                      .kind = log_text(query->kind),
                                      .key = log_text(query->id)};
-    struct observed_state read;
+    struct observed_state read = {.merge = record_merge_new(false)};
 
-    if (observed_state_read(observer->invocation, &list, OBSERVED_STATE, &read, &observer->error) ==
-        APM_OK) {
+    if (observed_state_read(observer->invocation, &list, &read, &observer->error) == APM_OK) {
         json_decref(state->values);
-        *state = (struct state){observed_state_json(&read), fold_digest(read.versions, read.n),
-                                read.n_records, read.n_held, 1};
+        json_t *values = record_merge_values(read.merge);
+        *state = (struct state){values, values_digest(values), read.n_records, read.n_held, 1};
     }
-    observed_state_release(&read);
+    record_merge_destroy(&read.merge);
 }
 
 int cmd_observe_state(const struct invocation *invocation)

@@ -1,8 +1,10 @@
 /* Three nodes write one value, each naming the newest that it knows: what was replaced stays so,
  * and what was lost is a conflict. */
-#include "common/pure/fold/fold.h"
+#include "common/platform/observe/record_merge.h"
 
+#include "common/platform/json/json_field.h"
 #include "common/pure/feed/feed.h"
+#include "common/pure/fold/fold.h"
 #include "common/pure/merkle/merkle.h"
 #include "tests/support/fake_sig.h"
 #include "tests/support/unit.h"
@@ -22,8 +24,52 @@ static struct write {
     uint64_t hlc, place;
     const struct write *replaced;
     struct hash id;
-    struct fold_version claim, version;
+    uint8_t bytes[512];
+    size_t size;
 } writes[WRITES];
+
+static void encode(struct write *write, const struct wire_feed_record *record)
+{
+    write->size = wire_encode(WIRE_feed_record, record, write->bytes, sizeof(write->bytes));
+    write->id = merkle_leaf(span_of(write->bytes, write->size));
+}
+
+static void add(struct record_merge *merge, const struct write *write, bool is_held)
+{
+    const struct span bytes = span_of(write->bytes, write->size);
+    struct wire_feed_record record;
+
+    ck_assert(wire_decode_as(WIRE_feed_record, bytes, &record) == WIRE_OK);
+    (void)record_merge_add(merge, &record, bytes, is_held);
+}
+
+static uint64_t of_winner(const struct record_merge *merge, const char *member)
+{
+    json_t *values = record_merge_values(merge);
+    const uint64_t number = json_u64(json_array_get(values, 0), member);
+
+    ck_assert_uint_eq(json_array_size(values), 1);
+    json_decref(values);
+    return number;
+}
+
+/* Returns a bit for each lost write. Write i is stamped 1000 + i. */
+static uint64_t lost_since(const struct record_merge *merge, uint64_t since_ms)
+{
+    json_t *conflicts = record_merge_conflicts(merge, since_ms);
+    const json_t *sides = json_object_get(json_array_get(conflicts, 0), "sides");
+    uint64_t lost = 0;
+
+    for (size_t i = 0; i < json_array_size(sides); i++) {
+        const json_t *side = json_array_get(sides, i);
+        if (json_flag(side, "won"))
+            ck_assert_uint_eq(json_u64(side, "time_ms"), of_winner(merge, "time_ms"));
+        else
+            lost |= UINT64_C(1) << (json_u64(side, "time_ms") - 1000);
+    }
+    json_decref(conflicts);
+    return lost;
+}
 
 static const struct write *newest_known(uint32_t n, uint32_t node)
 {
@@ -41,7 +87,7 @@ static const struct write *newest_known(uint32_t n, uint32_t node)
 static void write_all(uint64_t cut, const uint64_t ahead_ms[3])
 {
     for (uint32_t i = 0; i < WRITES; i++) {
-        uint8_t bytes[512], payload = (uint8_t)i;
+        uint8_t payload = (uint8_t)i;
         uint32_t node = (uint32_t)fake_below(&seed, 3);
         const struct write *replaced = newest_known(i, node);
         uint64_t hlc = feed_hlc(1000 + i + ahead_ms[node], 0);
@@ -56,40 +102,33 @@ static void write_all(uint64_t cut, const uint64_t ahead_ms[3])
             .prev = replaced != NULL ? replaced->id : (struct hash){{0}},
             .payload = span_of(&payload, 1),
         };
-        struct span sent =
-            span_of(bytes, wire_encode(WIRE_feed_record, &record, bytes, sizeof(bytes)));
         writes[i] = (struct write){.known_to = UINT64_C(1) << node,
                                    .hlc = hlc,
-                                   .replaced = replaced,
-                                   .id = merkle_leaf(sent)};
-        ck_assert(fold_claim_of(&record, sent, &writes[i].claim));
-        ck_assert(fold_version_of(&record, sent, &writes[i].version));
-        writes[i].version.record = &writes[i];
-        writes[i].place = writes[i].version.place;
+                                   .place = record.place > hlc ? record.place : hlc,
+                                   .replaced = replaced};
+        encode(&writes[i], &record);
         for (uint32_t j = 0; j <= i; j++)
             for (uint32_t k = 0; k < 3; k++)
                 writes[j].known_to |= (uint64_t)(fake_below(&seed, cut) == 0) << k;
     }
 }
 
-/* Each conflict loses one value, and the winner is the value of the state. */
+/* The writes arrive in a random order. */
 static uint32_t count_conflicts(void)
 {
-    struct fold_version claims[WRITES], versions[WRITES];
-    uint32_t n_lost = 0;
+    struct record_merge *merge = record_merge_new(true);
+    uint32_t left[WRITES];
 
-    for (uint32_t i = 0; i < WRITES; i++) {
-        claims[i] = writes[i].claim;
-        versions[i] = writes[i].version;
-    }
-    fold_sort(claims, WRITES);
-    const struct fold_conflict conflict = fold_conflict_of(claims, WRITES);
-    ck_assert_uint_eq(fold_settle(versions, WRITES), 1);
-    ck_assert(hash_eq(&claims[conflict.winner].id, &versions[0].id));
     for (uint32_t i = 0; i < WRITES; i++)
-        n_lost += claims[i].is_lost;
-    ck_assert_uint_eq(n_lost, conflict.n_conflicts);
-    return conflict.n_conflicts;
+        left[i] = i;
+    for (uint32_t n = WRITES; n > 0; n--) {
+        const uint64_t i = fake_below(&seed, n);
+        add(merge, &writes[left[i]], false);
+        left[i] = left[n - 1];
+    }
+    const uint64_t lost = lost_since(merge, 0);
+    record_merge_destroy(&merge);
+    return (uint32_t)__builtin_popcountll(lost);
 }
 
 static const uint64_t right[3] = {0, 0, 0};
@@ -108,35 +147,25 @@ START_TEST(what_was_replaced_never_comes_back)
     const uint64_t ahead_ms[3] = {fake_below(&seed, 100), fake_below(&seed, 100),
                                   fake_below(&seed, 3)};
     write_all(1 + fake_below(&seed, 4), ahead_ms);
+    struct record_merge *merge = record_merge_new(false);
     for (uint64_t now_ms = 1000; now_ms < 1100 + WRITES; now_ms++) {
-        struct fold_version versions[WRITES];
         uint32_t n = 0;
-        for (uint32_t i = 0; i < WRITES; i++)
-            if (feed_hlc_ms(writes[i].hlc) <= now_ms)
-                versions[n++] = writes[i].version;
+        for (uint32_t i = 0; i < WRITES; i++) {
+            if (feed_hlc_ms(writes[i].hlc) != now_ms)
+                continue;
+            add(merge, &writes[i], false);
+            n++;
+        }
         if (n == 0)
             continue;
-        ck_assert_uint_eq(fold_settle(versions, n), 1);
-        const struct write *winner = versions[0].record;
+        const struct write *winner = &writes[of_winner(merge, "value")];
         uint32_t n_later = 0;
         for (uint32_t i = 0; i < WRITES; i++)
             n_later += &writes[i] != winner && feed_hlc_ms(writes[i].hlc) <= now_ms &&
                        is_followed_by(winner, &writes[i]);
         ck_assert_uint_eq(n_later, 0);
     }
-}
-END_TEST
-
-START_TEST(nobody_takes_the_last_place_for_ever)
-{
-    uint64_t hlc = feed_hlc(1000, 0);
-
-    ck_assert_uint_eq(fold_place_after(hlc - 1, hlc), 0);
-    ck_assert_uint_eq(fold_place_after(hlc, hlc), hlc + 1);
-    ck_assert_uint_eq(fold_place_after(INT64_MAX, hlc), INT64_MAX);
-    const struct fold_version first = {.place = INT64_MAX, .hlc = hlc};
-    const struct fold_version second = {.place = INT64_MAX, .hlc = hlc + 1};
-    ck_assert_int_lt(fold_age_cmp(&first, &second), 0);
+    record_merge_destroy(&merge);
 }
 END_TEST
 
@@ -172,25 +201,21 @@ static const struct story {
     const char *values;
     const char *replaced; /* the number of an earlier write; -: none */
     const char *fates;    /* Won, Lost, neither (.); and given: held (h), not here (?) */
-    uint32_t n_conflicts;
 } stories[] = {
-    {"the side that began goes on", "Note", "abc", "--0", ".LW", 1},
-    {"both begin alike", "Note", "ssab", "--01", "..LW", 1},
-    {"a value comes back from the other side", "Note", "sas", "-0-", ".LW", 1},
-    {"both say the same", "Note", "ss", "--", ".W", 0},
-    {"who knows both goes on", "Note", "ssa", "--1", "..W", 0},
-    {"a link is held", "Note", "xabc", "--12", "L.hW", 1},
-    {"the last one is held", "Note", "abc", "--0", ".Wh", 1},
-    {"a link has not arrived", "Note", "abc", "-01", ".?W", 0},
-    {"a value for good", "once:x", "abab", "----", "WL..", 1},
+    {"the side that began goes on", "Note", "abc", "--0", ".LW"},
+    {"both begin alike", "Note", "ssab", "--01", "..LW"},
+    {"a value comes back from the other side", "Note", "sas", "-0-", ".LW"},
+    {"both say the same", "Note", "ss", "--", ".W"},
+    {"who knows both goes on", "Note", "ssa", "--1", "..W"},
+    {"a link is held", "Note", "xabc", "--12", "L.hW"},
+    {"the last one is held", "Note", "abc", "--0", ".Wh"},
+    {"until a link arrives, its predecessor is an end", "Note", "abc", "-01", "L?W"},
+    {"a value for good", "once:x", "abab", "----", "WL.."},
 };
 
-static uint32_t tell(const struct story *story, struct fold_version *ret_claims)
+static void tell(const struct story *story, struct record_merge *merge)
 {
-    uint32_t n = 0;
-
     for (uint32_t i = 0; story->values[i] != 0; i++) {
-        uint8_t bytes[512];
         struct wire_feed_record record = {
             .space = text("kernel"),
             .author = text("n1"),
@@ -200,36 +225,33 @@ static uint32_t tell(const struct story *story, struct fold_version *ret_claims)
             .payload = span_of(&story->values[i], 1),
         };
         if (story->replaced[i] != '-')
-            record.prev = writes[story->replaced[i] - '0'].claim.id;
-        size_t size = wire_encode(WIRE_feed_record, &record, bytes, sizeof(bytes));
-        ck_assert(fold_claim_of(&record, span_of(bytes, size), &writes[i].claim));
-        writes[i].claim.is_held = story->fates[i] == 'h';
+            record.prev = writes[story->replaced[i] - '0'].id;
+        encode(&writes[i], &record);
         if (story->fates[i] != '?')
-            ret_claims[n++] = writes[i].claim;
+            add(merge, &writes[i], story->fates[i] == 'h');
     }
-    return n;
 }
 
 START_TEST(the_ends_of_branches_win_and_lose)
 {
     const struct story *story = &stories[_i];
-    struct fold_version claims[WRITES];
-    uint32_t n = tell(story, claims);
+    struct record_merge *merge = record_merge_new(true);
 
-    fold_sort(claims, n);
-    const struct fold_conflict conflict = fold_conflict_of(claims, n);
-    ck_assert_msg(conflict.n_conflicts == story->n_conflicts, "%s: the count", story->label);
-    for (uint32_t i = 0; i < n; i++) {
-        char fate = story->fates[feed_hlc_ms(claims[i].hlc) - 1000];
-        ck_assert_msg((i == conflict.winner) == (fate == 'W'), "%s: the winner", story->label);
-        ck_assert_msg(claims[i].is_lost == (fate == 'L'), "%s: what is lost", story->label);
+    tell(story, merge);
+    for (uint32_t i = 0; story->fates[i] != 0; i++) {
+        const char fate = story->fates[i];
+        ck_assert_msg((of_winner(merge, "time_ms") == 1000 + i) == (fate == 'W'), "%s: the winner",
+                      story->label);
+        ck_assert_msg((lost_since(merge, 0) >> i & 1) == (fate == 'L'), "%s: what is lost",
+                      story->label);
     }
+    ck_assert_uint_eq(lost_since(merge, 1004), 0);
+    record_merge_destroy(&merge);
 }
 END_TEST
 
-UNIT_MAIN("fold_writers", NULL, NULL, {
+UNIT_MAIN("record_conflicts", NULL, NULL, {
     tcase_add_loop_test(tc, what_was_replaced_never_comes_back, 0, 200);
-    tcase_add_test(tc, nobody_takes_the_last_place_for_ever);
     tcase_add_loop_test(tc, who_knows_all_conflicts_with_nobody, 0, 20);
     tcase_add_loop_test(tc, each_lost_branch_is_one_conflict, 0, 200);
     tcase_add_loop_test(tc, the_ends_of_branches_win_and_lose, 0, N_ELEMENTS(stories));
