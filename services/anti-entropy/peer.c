@@ -46,7 +46,8 @@ HANDLER(range)
 
 HANDLER(pruned)
 {
-    if (!ledger_copy_take_floor(&entropy->copy, frame->from, message))
+    if (!ledger_diff_take_floor(&entropy->diff, frame->from, message) &&
+        !ledger_copy_take_floor(&entropy->copy, frame->from, message))
         block_fetcher_on_pruned(&entropy->fetcher, frame->from, message);
 }
 

@@ -72,6 +72,16 @@ wait_until 60 "n2 knows how fast its database grows" knows_growth
 apm2 --node n2 consensus status >"$WORK/said"
 said '^disk  *database .* MiB, states .* KiB, free '
 
+# ---- a node below the peer's floor learns why it cannot compare ----
+
+must apm2 --node n4 service stop consensus
+height=$(field n1 height)
+must_submit without-n4 40 --window 1 --node n1
+wait_until 60 "n1 has a later state" is_certified_above n1 $((height + 10))
+prune n1
+refused 'nothing can be compared' apm2 --node n4 ledger diff --peer n1
+must apm2 --node n4 service start consensus
+
 restart_from_base n1
 must_submit after 3
 assert_agreement
