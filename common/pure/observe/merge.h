@@ -36,7 +36,7 @@ void merge_plan_report(struct merge *merge, const struct wire_feed_record *recor
 
 /* Lets in the entries whose time has come, or whose author's origin is known now. `at` keeps the
  * place between slices, and begins and ends empty. */
-WARN_UNUSED bool merge_release(struct merge *merge, struct entry_key *at);
+bool merge_release(struct merge *merge, struct entry_key *at);
 
 /* The entry of a report's item, without its source and its file's hash. */
 struct wire_state_entry merge_entry_of(const struct wire_signed_report *report,

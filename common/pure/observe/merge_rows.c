@@ -166,24 +166,32 @@ bool merge_size_key(const struct merge *merge, struct span key,
     return true;
 }
 
-void merge_store(struct merge *merge, const struct entry_key *key,
-                 const struct wire_state_entry *entry)
+void merge_replace(struct merge *merge, const struct entry_key *key,
+                   const struct wire_state_entry *entry, const struct wire_state_entry *old)
 {
+    const struct span old_file = old != NULL ? old->file : span_of(NULL, 0);
     UNCLEARED struct entry_key size_key;
-    struct wire_state_entry old;
-    const bool had = merge_get(merge, key, &old);
 
     merge_put(merge, key, entry);
     charge_entry(merge, key->bytes[0], entry, 1);
-    if (had)
-        charge_entry(merge, key->bytes[0], &old, -1);
+    if (old != NULL)
+        charge_entry(merge, key->bytes[0], old, -1);
     else if (merge_size_key(merge, entry_key_span(key), entry, &size_key))
         merge_count(merge, &size_key, 0, 1);
-    if (!span_eq(entry->file, old.file)) {
-        refer_to_file(merge, entry->file, 1);
-        refer_to_file(merge, old.file, -1);
-        merge_spend(merge, &old);
-    }
+    if (span_eq(entry->file, old_file))
+        return;
+    refer_to_file(merge, entry->file, 1);
+    refer_to_file(merge, old_file, -1);
+    if (old != NULL)
+        merge_spend(merge, old);
+}
+
+void merge_store(struct merge *merge, const struct entry_key *key,
+                 const struct wire_state_entry *entry)
+{
+    UNCLEARED struct wire_state_entry old;
+
+    merge_replace(merge, key, entry, merge_get(merge, key, &old) ? &old : NULL);
 }
 
 void merge_drop(struct merge *merge, struct span key, const struct wire_state_entry *entry)

@@ -24,6 +24,9 @@ void merge_count(const struct merge *merge, const struct entry_key *key, int64_t
 /* An entry that moves is stored at its new key first, so that its file stays. */
 void merge_store(struct merge *merge, const struct entry_key *key,
                  const struct wire_state_entry *entry);
+/* The same for a caller that has read the key's `old` entry, or found none. */
+void merge_replace(struct merge *merge, const struct entry_key *key,
+                   const struct wire_state_entry *entry, const struct wire_state_entry *old);
 void merge_drop(struct merge *merge, struct span key, const struct wire_state_entry *entry);
 /* Writes the pending charges. Every public function of the merge ends with it. */
 void merge_write_charges(struct merge *merge);

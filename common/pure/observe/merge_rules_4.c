@@ -42,7 +42,7 @@ static void compete(struct merge *merge, const struct entry_key *key,
         keep_runner_up(merge, *key, loser);
     }
     if (wins || entry->count > 0)
-        merge_store(merge, key, &winner);
+        merge_replace(merge, key, &winner, &old);
 }
 
 /* The sum has the author and the stamp of the newest addition. */

@@ -28,6 +28,14 @@ static struct rank_bytes rank_of(struct span key, const struct wire_state_entry 
     return rank;
 }
 
+static bool ranks_before(struct span key, const struct wire_state_entry *a,
+                         const struct wire_state_entry *b)
+{
+    const struct rank_bytes of_a = rank_of(key, a), of_b = rank_of(key, b);
+
+    return memcmp(of_a.b, of_b.b, sizeof(of_a.b)) < 0;
+}
+
 void register_reserve_key(struct entry_key *key, struct span register_key,
                           const struct wire_state_entry *entry)
 {
@@ -40,14 +48,15 @@ void register_reserve_key(struct entry_key *key, struct span register_key,
 
 /* A clean-up by age has to know that a member was added again, also after the horizon. */
 void register_store(struct merge *merge, const struct entry_key *key,
-                    struct wire_state_entry winner, uint64_t newest_stamp)
+                    struct wire_state_entry winner, uint64_t newest_stamp,
+                    const struct wire_state_entry *old)
 {
     uint8_t seen[sizeof(newest_stamp)];
 
     mark_put(seen, 0, newest_stamp);
     if (newest_stamp > entry_newest_stamp(&winner) && fold_rule_of(winner.kind) != FOLD_LWW)
         winner.seen = span_of(seen, sizeof(seen));
-    merge_store(merge, key, &winner);
+    merge_replace(merge, key, &winner, old);
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): a loser of once: competes once more, with equal values */
@@ -57,16 +66,16 @@ static void compete(struct merge *merge, const struct entry_key *key,
     const enum fold_rule rule = fold_rule_of(entry->kind);
     const struct span at = entry_key_span(key);
     UNCLEARED struct entry_key other;
-    struct wire_state_entry old;
+    UNCLEARED struct wire_state_entry old;
 
     if (!merge_get(merge, key, &old)) {
-        merge_store(merge, key, entry);
+        merge_replace(merge, key, entry, NULL);
         return;
     }
     if (hash_eq(&old.source, &entry->source))
         return;
-    const struct rank_bytes new_rank = rank_of(at, entry), old_rank = rank_of(at, &old);
-    const bool wins = memcmp(new_rank.b, old_rank.b, sizeof(new_rank.b)) < 0;
+    const bool wins =
+        rule == FOLD_LWW ? entry_age_cmp(entry, &old) > 0 : ranks_before(at, entry, &old);
     struct wire_state_entry winner = wins ? *entry : old, loser = wins ? old : *entry;
     winner.count += loser.count;
     loser.count = 0;
@@ -84,7 +93,7 @@ static void compete(struct merge *merge, const struct entry_key *key,
         compete(merge, &other, &loser);
     }
     if (wins || entry->count > 0 || entry->stamp > entry_newest_stamp(&old))
-        register_store(merge, key, winner, entry_newest_stamp(&loser));
+        register_store(merge, key, winner, entry_newest_stamp(&loser), &old);
 }
 
 void register_put(struct merge *merge, const struct wire_state_entry *entry)

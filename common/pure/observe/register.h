@@ -15,9 +15,10 @@
 #include "common/pure/observe/merge_state.h"
 
 void register_put(struct merge *merge, const struct wire_state_entry *entry);
-/* Stores a winner, which has beaten a put of this stamp. */
+/* Replaces `old` by a winner that has beaten a put of this stamp. */
 void register_store(struct merge *merge, const struct entry_key *key,
-                    struct wire_state_entry winner, uint64_t newest_stamp);
+                    struct wire_state_entry winner, uint64_t newest_stamp,
+                    const struct wire_state_entry *old);
 void register_reserve_key(struct entry_key *key, struct span register_key,
                           const struct wire_state_entry *entry);
 

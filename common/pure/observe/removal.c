@@ -163,7 +163,7 @@ static bool replace_winner(struct merge *merge, const struct sweep *sweep,
         entry_key_begins(span_of(first.bytes + 1, first.size - 1),
                          span_of(key->bytes + 1, key->size - 1)) &&
         merge_get(merge, &first, &reserve)) {
-        register_store(merge, key, reserve, entry_newest_stamp(winner));
+        register_store(merge, key, reserve, entry_newest_stamp(winner), winner);
         merge_drop(merge, entry_key_span(&first), &reserve);
     } else {
         merge_drop(merge, entry_key_span(key), winner);

@@ -68,21 +68,31 @@ static struct merge_queue *find_queue(struct merged_state *state, const struct m
     return NULL;
 }
 
-bool awaited_merge(struct merged_state *state, const struct awaited *awaited)
+/* The earliest record goes first, so that the copies of a removal share their writes. */
+static struct merge_queue *find_earliest(struct merged_state *state, const struct awaited *awaited)
 {
     const uint64_t space = mark_of(awaited->space);
+    struct merge_queue *earliest = NULL;
+
+    for (uint32_t i = 0; i < state->n_feeds; i++) {
+        struct merge_queue *queue =
+            state->feeds[i]->space == space ? find_queue(state, state->feeds[i], awaited) : NULL;
+        if (queue != NULL && (earliest == NULL || queue->first->hlc < earliest->first->hlc))
+            earliest = queue;
+    }
+    return earliest;
+}
+
+bool awaited_merge(struct merged_state *state, const struct awaited *awaited)
+{
     uint32_t work = 0;
 
     if (!awaited_read(state, awaited))
         return false;
-    for (uint32_t i = 0; i < state->n_feeds; i++) {
-        for (struct merge_queue *queue;
-             state->feeds[i]->space == space &&
-             (queue = find_queue(state, state->feeds[i], awaited)) != NULL;) {
-            if (work >= SLICE_WORK)
-                return false;
-            work += QUERIES_WORK + live_merge_queue(state, queue);
-        }
+    for (struct merge_queue *queue; (queue = find_earliest(state, awaited)) != NULL;) {
+        if (work >= SLICE_WORK)
+            return false;
+        work += QUERIES_WORK + live_merge_queue(state, queue);
     }
     if (state->released.size == 0)
         live_release(state);

@@ -110,6 +110,7 @@ void backlog_add(struct backlog *backlog, struct feed_jobs *feed, const struct m
     struct merge_job *added = mem_resize(NULL, sizeof(*added) + first.size + last.size);
 
     *added = *job;
+    added->hlc = decoded->record.hlc;
     added->size = (uint32_t)decoded->size;
     added->n_items = is_report ? decoded->carried.report.items.n : 1;
     added->first_id_size = (uint16_t)first.size;

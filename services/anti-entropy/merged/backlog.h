@@ -21,6 +21,7 @@ struct merge_job {
     struct decoded_record *decoded; /* NULL: it has to be read again */
     uint64_t seq, tenant, came_ms;
     uint64_t serial; /* grows with each job; 0 if the live state may have shown the record before */
+    uint64_t hlc;    /* of its record */
     uint32_t size, n_items;
     bool is_done;
     bool is_told; /* watchers and the list of conflicts know of it */

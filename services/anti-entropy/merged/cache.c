@@ -7,9 +7,10 @@
 #include "common/pure/base/must.h"
 
 #define CHAINS 16384u
-#define CACHED_BYTES_MAX (2u * MIB)
+/* The live layer is written at once, with its positions. A draft can pause between its batches. */
+#define LIVE_BYTES_MAX (2u * MIB)
+#define DRAFT_BYTES_MAX (6u * MIB)
 #define BATCH_ROWS 1024u
-#define DIRTY_ROWS_MAX 500u
 #define SEARCH_PAGES_MAX 3
 
 struct cache_cell {
@@ -187,8 +188,9 @@ void cache_put(void *cache, struct span key, const struct wire_state_entry *entr
     cell->size = entry != NULL ? wire_encode(WIRE_state_entry, entry, cell->bytes, max) : 0;
     self->n_bytes += cell->size;
     note_in_index(self, cell);
+    if (entry != NULL && !self->has_unwritten_match)
+        self->has_unwritten_match = merge_prefixes(key, (size_t[3]){0}) > 0;
     if (!cell->is_dirty) {
-        self->n_dirty++;
         cell->is_dirty = true;
         cell->next_dirty = self->dirty;
         self->dirty = cell;
@@ -214,11 +216,12 @@ static void count_new_rows(struct cache *cache)
 void cache_flush(struct cache *cache)
 {
     count_new_rows(cache);
-    cache->n_dirty = 0;
+    cache->has_unwritten_match = false;
     while (cache->dirty != NULL) {
         UNCLEARED struct table_row rows[BATCH_ROWS];
         uint32_t n = 0;
-        for (; cache->dirty != NULL && n < BATCH_ROWS; cache->dirty = cache->dirty->next_dirty) {
+        for (size_t size = 0; cache->dirty != NULL && n < BATCH_ROWS && size < MIB / 2;
+             cache->dirty = cache->dirty->next_dirty) {
             struct cache_cell *cell = cache->dirty;
             const struct span bytes = span_of(cell->bytes, cell->size);
             rows[n] = (struct table_row){key_of(cell),
@@ -228,10 +231,13 @@ void cache_flush(struct cache *cache)
                                          entry_bucket(key_of(cell)),
                                          0};
             cache->touched[rows[n++].bucket] = true;
+            size += bytes.size;
             cell->is_in_layer = true;
             cell->is_dirty = false;
         }
         tables_put(cache->tables, cache->layer, rows, n);
+        if (cache->layer == LAYER_DRAFT && cache->dirty != NULL)
+            cache->pause(cache->pauser);
     }
 }
 
@@ -253,7 +259,7 @@ static void free_cells(struct cache *cache)
         }
     }
     cache->dirty = cache->expected = cache->last_found = NULL;
-    cache->n_bytes = cache->n_dirty = 0;
+    cache->n_bytes = 0;
 }
 
 void cache_forget(struct cache *cache)
@@ -272,7 +278,7 @@ void cache_forget(struct cache *cache)
 static void bound_memory(struct cache *cache)
 {
     free_replaced(cache);
-    if (cache->n_bytes < CACHED_BYTES_MAX)
+    if (cache->n_bytes < (cache->layer == LAYER_DRAFT ? DRAFT_BYTES_MAX : LIVE_BYTES_MAX))
         return;
     cache_flush(cache);
     free_cells(cache);
@@ -282,8 +288,7 @@ void cache_trim(struct cache *cache)
 {
     prefix_index_end_slice(index_of(cache));
     cache->n_search_pages = 0;
-    if (cache->n_dirty >= DIRTY_ROWS_MAX)
-        cache_flush(cache);
+
     bound_memory(cache);
 }
 
@@ -397,7 +402,8 @@ static void read_prefixes(struct cache *cache, struct indexed_prefix *wanted)
 
     read_ahead(cache);
     read_expected(cache);
-    for (struct cache_cell *cell = cache->dirty; cache->index->has_new && cell != NULL;
+    for (struct cache_cell *cell = cache->dirty;
+         cache->index->has_new && cache->has_unwritten_match && cell != NULL;
          cell = cell->next_dirty)
         if (cell->size > 0)
             note_in_index(cache, cell);

@@ -37,8 +37,8 @@ struct cache {
 
     struct cache_cell **chains, *dirty, *expected, *last_found;
     struct prefix_index *index;
+    bool has_unwritten_match; /* a dirty cell may be what a search looks for */
     size_t n_bytes;
-    uint32_t n_dirty;
     struct buf replaced; /* pointers to bytes that callers may still hold */
 };
 
@@ -51,8 +51,8 @@ typedef bool cache_visit(void *context, const struct table_row *row,
 void cache_scan(struct cache *cache, struct span from, struct span to, cache_visit *visit,
                 void *context);
 void cache_flush(struct cache *cache);
-/* Ends a slice: no entry that was handed out is in use any more. Flushes if much has changed, and
- * forgets if the cache is large. */
+/* Ends a slice: no entry that was handed out is in use any more. Flushes and forgets if the cache
+ * is large. */
 void cache_trim(struct cache *cache);
 /* Also what was not flushed. */
 void cache_forget(struct cache *cache);

@@ -4,6 +4,7 @@
 
 #include "common/platform/os/mem.h"
 #include "services/anti-entropy/merged/base.h"
+#include "services/anti-entropy/merged/draft_records.h"
 #include "common/pure/observe/merge_upkeep.h"
 
 #define FINALS_BYTES_MAX (1u * MIB)
@@ -12,6 +13,7 @@ struct drafting {
     struct merged_state *state;
     const struct anchor_copy *anchor;
     struct slicer slicer;
+    struct feed_edge edges[CUT_FEEDS_MAX]; /* of the cut's feeds */
     struct hash roots[ENTRY_BUCKETS];
     uint8_t sizes[ENTRY_BUCKETS * sizeof(uint64_t)];
     uint32_t n_feeds, n_oldest;
@@ -46,63 +48,6 @@ static void note_final(void *context, struct span key)
         (void)buf_append_span(finals, key);
 }
 
-static void end_slice(struct merged_state *state)
-{
-    cache_trim(&state->draft);
-    tables_commit(state->tables);
-    state->host.pause(state->host.context);
-}
-
-static void merge_page(struct drafting *self, const struct table_rows *rows)
-{
-    struct decoded_record **records = mem_new(rows->n + 1, sizeof(struct decoded_record *));
-    struct merge_progress progress = {.index = 0};
-
-    for (uint32_t i = 0; i < rows->n; i++)
-        records[i] = slice_decode(&rows->at[i]);
-    for (uint32_t at = 0; at < rows->n; end_slice(self->state))
-        at += slice_merge(&self->slicer, records + at, rows->n - at, &progress);
-    for (uint32_t i = 0; i < rows->n; i++)
-        free(records[i]);
-    free((void *)records);
-}
-
-static void release(struct drafting *self)
-{
-    struct entry_key at = {.size = 0};
-
-    for (bool is_done = false; !is_done; end_slice(self->state)) {
-        self->slicer.merge.budget = SLICE_WORK;
-        is_done = merge_release(&self->slicer.merge, &at);
-    }
-}
-
-/* The head is signed, so records that do not reach it show a fork. */
-static bool merge_feed(struct drafting *self, const struct anchored *listed, struct feed_edge *edge)
-{
-    struct merged_state *state = self->state;
-    struct wire_feed_record last = {.hlc = edge->hlc_max};
-
-    for (uint32_t n = 1; n > 0 && edge->tree.n < listed->head.size;) {
-        struct table_rows rows =
-            merged_records(state, &listed->id, edge->tree.n, listed->head.size);
-        for (n = 0; n < rows.n; n++)
-            merkle_frontier_append(&edge->tree, &rows.at[n].leaf);
-        if (n > 0 && wire_decode_as(WIRE_feed_record, rows.at[n - 1].bytes, &last) == WIRE_OK)
-            edge->hlc_max = last.hlc;
-        merge_page(self, &rows);
-        table_rows_release(&rows);
-    }
-    const enum feed_verdict verdict = feed_edge_reaches(edge, &listed->head);
-    if (verdict == FEED_WRONG_ROOT)
-        merged_emit(state, (struct to_loop){.kind = TO_LOOP_ALIGN,
-                                            .align = {{.move = ALIGN_FORKED,
-                                                       .id = listed->id,
-                                                       .size = listed->head.size},
-                                                      listed->head_bytes}});
-    return verdict == FEED_OK;
-}
-
 static bool list_feed(struct drafting *self, const struct anchored *feed)
 {
     uint8_t edge[FEED_EDGE_BYTES_MAX];
@@ -126,7 +71,7 @@ static bool list_feed(struct drafting *self, const struct anchored *feed)
 
 /* `old` is NULL for a feed that no anchor has named. */
 static bool advance(struct drafting *self, const struct anchored *old,
-                    const struct anchored *listed)
+                    const struct anchored *listed, const struct feed_edge *edge)
 {
     struct anchored next = old != NULL ? *old : *listed;
 
@@ -136,14 +81,16 @@ static bool advance(struct drafting *self, const struct anchored *old,
     if ((listed->flags & ANCHORED_UNMOVED) != 0)
         return list_feed(self, &next);
     next.head_bytes = listed->head_bytes;
-    return merge_feed(self, listed, &next.edge) && list_feed(self, &next);
+    next.edge = *edge;
+    return list_feed(self, &next);
 }
 
-/* Both lists ascend by id, which also fixes the order in which records are merged. */
-static uint64_t merge_feeds(struct drafting *self)
+/* Both lists ascend by id. */
+static uint64_t list_feeds(struct drafting *self)
 {
     const struct blobs *base = &self->state->base.is.feeds, *cut = &self->anchor->cut.feeds;
     struct anchored old, listed;
+    const struct feed_edge *edge = self->edges;
     size_t in_base = 0, in_cut = 0;
 
     for (size_t cursor = 0; anchored_next(cut, &cursor, &listed);)
@@ -153,7 +100,8 @@ static uint64_t merge_feeds(struct drafting *self)
          has_new = anchored_next(cut, &in_cut, &listed);
     while (has_old || has_new) {
         const int order = has_old && has_new ? feed_id_cmp(&old.id, &listed.id) : has_new - has_old;
-        if (order < 0 ? !list_feed(self, &old) : !advance(self, order == 0 ? &old : NULL, &listed))
+        if (order < 0 ? !list_feed(self, &old)
+                      : !advance(self, order == 0 ? &old : NULL, &listed, edge++))
             return mark_of(order < 0 ? old.head.author : listed.head.author);
         if (order <= 0)
             has_old = anchored_next(base, &in_base, &old);
@@ -196,7 +144,7 @@ static void finish(struct drafting *self)
     struct buf bytes;
 
     if (self->slicer.merge.is_lawful)
-        release(self);
+        draft_records_release(self->state, &self->slicer);
     merge_expire(&self->slicer.merge, next.horizon_ms);
     cache_flush(&state->draft);
     tables_commit(state->tables);
@@ -226,7 +174,7 @@ static bool begin(struct drafting *self)
     if (anchor->is_sealed)
         merge_convert(merge);
     else
-        release(self);
+        draft_records_release(self->state, &self->slicer);
     return true;
 }
 
@@ -245,7 +193,10 @@ bool draft_make(struct merged_state *state, const struct anchor_copy *anchor, ui
     self->state = state;
     self->anchor = anchor;
     const bool has_begun = begin(self);
-    *ret_author = has_begun ? merge_feeds(self) : 0;
+    *ret_author =
+        has_begun ? draft_records_merge(state, &self->slicer, &anchor->cut, self->edges) : 0;
+    if (has_begun && *ret_author == 0)
+        *ret_author = list_feeds(self);
     if (has_begun && *ret_author == 0)
         finish(self);
     tables_commit(state->tables);

@@ -9,6 +9,8 @@
 #include "common/pure/observe/merge_upkeep.h"
 #include "services/anti-entropy/merged/conflicts.h"
 
+/* Changes of the same rows within this time are written once. A read writes them at once. */
+#define WRITE_DELAY_MS 500u
 #define STUCK_MS 1000u
 #define FEED_JOBS_MAX 65536u
 #define SLICE_BYTES_MAX (256u * KIB)
@@ -131,6 +133,7 @@ static void read_next_feed(struct merged_state *state, uint64_t now_ms)
 
 static void commit(struct merged_state *state)
 {
+    state->written_ms = merged_now_ms(state);
     cache_flush(&state->live);
     cache_trim(&state->live);
     tables_commit(state->tables);
@@ -239,8 +242,7 @@ void live_release(struct merged_state *state)
     if (state->released.size == 0)
         merge->due_ms = UINT64_MAX;
     merge->budget = SLICE_WORK;
-    if (merge_release(merge, &state->released))
-        cache_flush(&state->live);
+    (void)merge_release(merge, &state->released);
     end_slice(state);
 }
 
@@ -267,7 +269,8 @@ bool live_step(struct merged_state *state)
     if (next != NULL || state->released.size > 0 ||
         (state->merge_ms != 0 && now_ms >= state->merge_ms))
         return true;
-    commit(state);
+    if (now_ms >= state->written_ms + WRITE_DELAY_MS)
+        commit(state);
     return false;
 }
 

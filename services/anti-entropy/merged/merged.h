@@ -82,6 +82,7 @@ struct merged_state {
         uint64_t tenant;
     } tenant_hints[MERGED_TENANT_HINTS];
     uint64_t merge_ms; /* when to read the feeds' new records; 0: there are none */
+    uint64_t written_ms;
     uint32_t next_feed;
     bool is_adopting;           /* the base is not durable yet */
     bool is_changing;           /* the live state may be neither read nor merged */

@@ -93,13 +93,14 @@ struct slice {
     struct slicer *slicer;
     struct decoded_record *const *records;
     uint32_t at, n;
+    uint32_t n_planned;
     const struct merge_progress *progress;
 };
 
 /* At the first cache miss, one query reads all the entries that the slice needs. */
 static void plan(void *context)
 {
-    const struct slice *slice = context;
+    struct slice *slice = context;
     struct merge merge = slice->slicer->merge;
     struct merge_progress progress = {.cursor = slice->progress->cursor,
                                       .index = slice->progress->index};
@@ -115,20 +116,23 @@ static void plan(void *context)
             merge.budget -= REPORT_WORK;
         }
         progress.cursor = progress.index = 0;
+        slice->n_planned = i + 1;
     }
 }
 
 uint32_t slice_merge(struct slicer *slicer, struct decoded_record *const *records, uint32_t n,
                      struct merge_progress *progress)
 {
-    struct slice slice = {slicer, records, 0, n, progress};
+    struct slice slice = {slicer, records, 0, n, 0, progress};
     struct merge *merge = &slicer->merge;
     struct cache *cache = merge->map.context;
 
-    cache->read_ahead = plan;
     cache->reader = &slice;
     for (merge->budget = SLICE_WORK; slice.at < n && merge->budget > 0; slice.at++) {
         struct decoded_record *decoded = records[slice.at];
+        /* A plan falls short if it has counted the items of a copy that is then skipped. */
+        if (slice.at + 1 >= slice.n_planned)
+            cache->read_ahead = plan;
         if (decoded->kind == DECODED_OWN &&
             !merge_record(merge, &decoded->record, &decoded->leaf,
                           knows_schema(slicer->config, &decoded->record.schema)))

@@ -124,7 +124,7 @@ uint64_t merger_turn(struct merger *merger)
     }
     if (!is_merged)
         return 0;
-    const bool is_busy = state->merge_ms != 0 || is_endorsing ||
+    const bool is_busy = state->merge_ms != 0 || state->live.dirty != NULL || is_endorsing ||
                          anchorer_is_agreeing(&merger->anchorer) ||
                          follower_is_busy(&merger->follower);
     return is_busy ? BUSY_TURN_MS : IDLE_TURN_MS;
