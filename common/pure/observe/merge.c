@@ -271,6 +271,7 @@ struct copy {
     const struct carried *carried;
     struct span claim; /* empty: it has no key, or the rules 4 apply */
     uint64_t mark;
+    uint64_t carrier_mark;
     uint8_t implied[CLAIM_BYTES_MAX];
 };
 
@@ -320,7 +321,7 @@ static bool merge_item(struct merge *merge, const struct copy *copy,
     merge_spend(merge, &entry);
     if (item->op == REPORT_REMOVE && !is_late(merge, &entry)) {
         entry.anchor = merge->anchor;
-        return removal_apply(merge, &entry, &progress->sweep);
+        return removal_apply(merge, &entry, copy->carrier_mark, &progress->sweep);
     }
     if (item->file.size > 0)
         enter_with_file(merge, entry, item->file);
@@ -332,7 +333,8 @@ static bool merge_item(struct merge *merge, const struct copy *copy,
 bool merge_report(struct merge *merge, const struct wire_feed_record *record,
                   const struct carried *carried, struct merge_progress *progress)
 {
-    struct copy copy = {.record = record, .carried = carried};
+    struct copy copy = {
+        .record = record, .carried = carried, .carrier_mark = mark_of(record->author)};
     struct wire_reported item;
     struct span claim;
 

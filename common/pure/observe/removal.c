@@ -255,11 +255,11 @@ bool removal_blocks(const struct merge *merge, const struct wire_state_entry *en
     return false;
 }
 
-bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, struct sweep *sweep)
+bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, uint64_t mark,
+                   struct sweep *sweep)
 {
     UNCLEARED uint8_t witnesses[WITNESSES_MAX * WITNESS_BYTES];
     struct wire_state_entry old, tombstone = *removal;
-    const uint64_t mark = mark_of(removal->carrier);
     size_t sizes[3];
 
     if (sweep->up_to == 0 && !merge_is_validator(merge, mark))
@@ -277,6 +277,7 @@ bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, 
         sweep->at.size = sweep->pass = 0;
         sweep->next = merge->unfinished;
         merge->unfinished = sweep;
+        merge->budget++; /* the item has paid for one row */
     }
     if (sweep->up_to != 0) {
         if (!run_sweep(merge, removal, sweep))

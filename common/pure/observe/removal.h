@@ -13,8 +13,9 @@
 
 #include "common/pure/observe/merge_state.h"
 
-/* False: the budget has run out, and the same removal has to be given again. */
-bool removal_apply(struct merge *merge, const struct wire_state_entry *removal,
+/* `mark` is its carrier's. False: the budget has run out, and the same removal has to be given
+ * again. */
+bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, uint64_t mark,
                    struct sweep *sweep);
 /* True if a put or an amount is removed already. It is then listed if its author would miss it. */
 bool removal_covers(struct merge *merge, const struct wire_state_entry *entry);

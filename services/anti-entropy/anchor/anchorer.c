@@ -23,7 +23,8 @@ static struct anchor_view view_without_feeds(const struct anchorer *anchorer)
         .validators = merged_validators(state),
         .signers = config->signers,
         .feed_keys = &config->feed_keys,
-        .seals = config->rules >= RULES_LAWFUL_MERGE || follower->ledger.is_sealed,
+        .seals = config->rules >= RULES_LAWFUL_MERGE || follower->ledger.is_sealed ||
+                 follower->state->live.is_lawful,
         .cut_bytes_max = config->cut_bytes_max,
         .interval_ms = config->interval_ms,
         .patience_ms = config->horizon_ms,

@@ -12,6 +12,8 @@
 #define DRAFT_BYTES_MAX (6u * MIB)
 #define BATCH_ROWS 1024u
 #define SEARCH_PAGES_MAX 3
+/* So many looks at an index cost as much as a query. */
+#define PREFIXES_FOR_ONE_QUERY 64u
 
 struct cache_cell {
     struct cache_cell *next, *next_dirty, *next_expected;
@@ -393,6 +395,35 @@ static struct table_prefix unread_part(const struct indexed_prefix *prefix)
                                  prefix->unread != NULL ? entry_key_span(prefix->unread) : bytes};
 }
 
+/* Most values keep nothing for removals. One look at the keys between the lowest and the highest of
+ * the expected prefixes of RANGE_KEPT then spares a look at each. */
+static void skip_empty_kept(struct cache *cache)
+{
+    struct span lowest = {NULL, 0};
+    struct entry_key end = {.size = 0};
+    UNCLEARED struct entry_key above;
+    uint32_t n = 0;
+
+    for (struct indexed_prefix *at = cache->index->expected; at != NULL; at = at->next_expected) {
+        const struct span prefix = span_of(at->bytes, at->size);
+        if (at->bytes[0] != RANGE_KEPT)
+            continue;
+        if (n++ == 0 || entry_key_cmp(prefix, lowest) < 0)
+            lowest = prefix;
+        entry_key_set(&above, prefix);
+        entry_key_successor(&above);
+        if (entry_key_cmp(entry_key_span(&above), entry_key_span(&end)) > 0)
+            entry_key_set(&end, entry_key_span(&above));
+    }
+    if (n < PREFIXES_FOR_ONE_QUERY)
+        return;
+    struct table_rows rows = tables_scan(cache->tables, cache->layer, lowest, entry_key_span(&end));
+    for (struct indexed_prefix *at = cache->index->expected; rows.n == 0 && at != NULL;
+         at = at->next_expected)
+        at->is_complete |= at->bytes[0] == RANGE_KEPT;
+    table_rows_release(&rows);
+}
+
 /* One page, of the wanted prefix and then of the expected ones. */
 static void read_prefixes(struct cache *cache, struct indexed_prefix *wanted)
 {
@@ -407,6 +438,8 @@ static void read_prefixes(struct cache *cache, struct indexed_prefix *wanted)
          cell = cell->next_dirty)
         if (cell->size > 0)
             note_in_index(cache, cell);
+    if (cache->index->has_new && cache->n_search_pages <= 0)
+        skip_empty_kept(cache);
     cache->index->has_new = false;
     prefixes[0] = wanted;
     for (struct indexed_prefix *at = cache->index->expected; at != NULL && n < BATCH_ROWS;
@@ -448,6 +481,7 @@ static enum entry_search search(void *context, struct span bytes, uint64_t stamp
     struct cache *cache = context;
     struct indexed_prefix *prefix = prefix_index_find(index_of(cache), bytes);
 
+    prefix->was_searched = true;
     for (;; cache->n_search_pages++) {
         const struct span found = due_tree_next(prefix->keys, entry_key_span(key), stamp);
         if (found.size > 0 &&

@@ -7,6 +7,7 @@
 #include "common/pure/observe/merge.h"
 
 #define CHEAP_ROWS_MAX 16u
+#define READ_AHEAD_SLICES_MAX 8u
 #define UNUSED_SLICES_MAX 512u
 
 static uint64_t hash_of(const struct prefix_index *index, struct span prefix)
@@ -69,13 +70,20 @@ static void forget(struct prefix_index *index, struct indexed_prefix **link)
     free(prefix);
 }
 
+/* What was read ahead waits for the next turn of its report. */
+static uint64_t slices_kept(const struct indexed_prefix *prefix)
+{
+    if (prefix->n_rows_read > CHEAP_ROWS_MAX || prefix->unread != NULL)
+        return UNUSED_SLICES_MAX;
+    return prefix->is_complete && !prefix->was_searched ? READ_AHEAD_SLICES_MAX : 0;
+}
+
 void prefix_index_end_slice(struct prefix_index *index)
 {
     index->expected = NULL;
     index->slice++;
     for (struct indexed_prefix **link = &index->all; *link != NULL;) {
-        const bool is_cheap = (*link)->n_rows_read <= CHEAP_ROWS_MAX && (*link)->unread == NULL;
-        if (is_cheap || index->slice > (*link)->used_in_slice + UNUSED_SLICES_MAX)
+        if (index->slice > (*link)->used_in_slice + slices_kept(*link))
             forget(index, link);
         else
             link = &(*link)->next;

@@ -15,7 +15,7 @@
 struct indexed_prefix {
     struct indexed_prefix *next, *next_in_chain, *next_expected;
     struct due_tree *keys;
-    bool is_complete;
+    bool is_complete, was_searched;
     struct entry_key *unread; /* where reading goes on; NULL: at the prefix */
     uint64_t n_rows_read, used_in_slice, hash;
     size_t size;

@@ -72,7 +72,7 @@ enum apm_err lookup_conflicts(struct reading *reading)
 static bool add_late(void *context, const struct table_row *row,
                      const struct wire_state_entry *entry)
 {
-    static const char *const names[REPORT_OPS] = {"put", "add", "remove", "add"};
+    static const char *const names[REPORT_OPS] = {"put", "add", "remove", "subtract"};
     struct reading *reading = context;
 
     if (reading_is_full(reading)) {
@@ -84,8 +84,7 @@ static bool add_late(void *context, const struct table_row *row,
         json_object_set_new(late, "op", json_string(names[entry->op % REPORT_OPS]));
         const bool is_removed = span_eq(entry->seen, log_text(ENTRY_LOST_TO_REMOVAL));
         json_object_set_new(late, "reason", json_string(is_removed ? "removed" : "horizon"));
-        if (entry->op == REPORT_SUBTRACT)
-            json_object_set_new(late, "value", json_integer(-(json_int_t)entry->total));
+
         reading_add(reading, late);
     }
     return true;
