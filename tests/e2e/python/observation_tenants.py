@@ -1,0 +1,100 @@
+"""Observations of several tenants, under the newest rules."""
+
+import json
+import os
+import subprocess
+from pathlib import Path
+
+import apm2
+import tenancy
+from observations import command, configure, exchange
+from tenancy import COUNTER
+
+
+class Tenants(tenancy.Tenancy):
+    def test_1_removals_of_nothing_leave_room_for_others(self):
+        greedy, quiet = self.tenant("junk"), self.tenant("kept")
+        configure("author_share: 1MiB")
+        self.addCleanup(configure, "")
+        self.until(lambda: greedy.put("junk/real", "State", 1, copies=4).nodes, 4)
+        with self.assertRaisesRegex(apm2.Error, "share"):
+            for n in range(30):
+                ids = [f"junk/{n}/{i}/".ljust(500, "x") for i in range(100)]
+                greedy.report([{"op": "remove", "id": name} for name in ids], timeout=5)
+        quiet.put("kept/x", "State", 1, copies=4)
+        greedy.remove("junk/real")
+
+    def test_a_clean_up_holds_nobody_up(self):
+        self.clean_up_beside(self.tenant("big"), "big/", self.tenant("small"), "small/x")
+
+    def test_totals_and_request_ids_outlast_more_rotations_than_the_ledger_remembers(self):
+        seen = self.tenant("r")
+        for n in range(9):
+            seen.put("r/total", COUNTER, 100 + n, instance="w", copies=4)
+            seen.add("r/sum", COUNTER, 5, request_id="batch", copies=4)
+            self.assertEqual([value.value for value in seen.list("r/")], [5, 100 + n])
+            seen = self.rotate("r" + "r" * n, "rr" + "r" * n)
+        delegate = self.grant("delegate", "--key", "r" * 10 + ".pem")
+        delegate.put("r/total", COUNTER, 1, instance="w")
+        self.anchor()
+        self.shows(seen, "r/total", COUNTER, 109)
+
+    def test_the_other_validators_endorse_what_one_node_has_accepted(self):
+        self.tenant("lone").put("lone/total", COUNTER, 100, instance="w", copies=4)
+        seen = self.rotate("lone", "lone2")
+        exchange("stop", "n2", "n3", "n4")
+        self.assertEqual(seen.put("lone/total", COUNTER, 110, instance="w").nodes, 1)
+        self.assertEqual(seen.get("lone/total", COUNTER).value, 110)
+        exchange("start", "n2", "n3", "n4")
+        self.shows(seen, "lone/total", COUNTER, 110)
+
+    def test_no_new_key_gains_room(self):
+        self.assertEqual(self.fill(self.tenant("q", "--leases-max", "1"), "q/a"), 5)
+        rotated = self.rotate("q", "q2")
+        self.assertEqual(self.fill(rotated, "q/b"), 0)
+        rotated.put("q/a0", "Log", file=os.urandom(400_000), copies=4)
+        self.assertEqual(self.fill(self.grant("q3", "--key", "q2.pem"), "q/c"), 0)
+        command("key", "rotate", "--actor", "q2.pem", "--output", "q4.pem")
+        imposed = self.connect("q4")
+        self.assertEqual(self.fill(imposed, "q/d"), 0)
+        imposed.remove("q/a1", copies=4)
+        self.shows(imposed, "q/a1", "Log", None)
+        self.assertEqual(self.fill(imposed, "q/d"), 1)
+
+    def test_remembered_additions_count_against_the_quota(self):
+        seen = self.tenant("adder", "--leases-max", "1")
+        additions = [{"op": "add", "id": "adder/n", "kind": COUNTER}] * 1000
+        with self.assertRaisesRegex(apm2.Error, "horizon"):
+            for _ in range(7):
+                seen.report(additions, copies=4)
+        self.shows(seen, "adder/n", COUNTER, 5000)
+
+    def test_an_anchor_changes_no_total(self):
+        seen = self.tenant("t")
+        for node in ("n1", "n2", "n3", "n4"):
+            words = f"--node {node} --key t.pem observe put --id t/{node} --kind {COUNTER}".split()
+            command(*words, "--instance", "w", "10")
+            seen.remove(f"t/{node}")
+            command(*words, "--instance", "w", "8")
+            command(*words, "--instance", "w", "5")
+        for _ in range(2):
+            for node in ("n1", "n2", "n3", "n4"):
+                self.shows(seen, f"t/{node}", COUNTER, 8)
+            self.anchor()
+
+    def test_a_write_from_a_slow_clock_after_a_removal_is_listed(self):
+        self.tenant("slow").remove("slow/n", copies=4)
+        program = Path(os.environ["APM2_BIN"])
+        Path("clock").write_text("-60000")
+        slow = {
+            "WRONG_CLOCK": "clock",
+            "LD_PRELOAD": str(program.parents[2] / "tests/e2e/libwrong_clock.so"),
+        }
+        words = f"--key slow.pem observe add --id slow/n --kind {COUNTER} 7".split()
+        subprocess.run([program, *words], env=os.environ | slow, check=True)
+
+        def late():
+            listed = json.loads(command("observe", "late", "--prefix", "slow/", "--json"))
+            return [(write["value"], write["reason"]) for write in listed["late"]]
+
+        self.until(late, [(7, "removed")])
