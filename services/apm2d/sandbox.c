@@ -88,6 +88,14 @@ static void need(struct sandbox *sandbox, const char *path, bool is_watched)
         (struct sandbox_need){mem_strdup(path), branch_inode(sandbox->key, path), is_watched};
 }
 
+/* For each connection, libpq looks up the user's name and home folder unless it is told them. */
+static bool reads_passwd(const char *database)
+{
+    char user[8];
+
+    return getenv("HOME") == NULL || !conninfo_get(database, "user", user, sizeof(user));
+}
+
 static void list_needs(struct sandbox *sandbox, const struct conf *conf)
 {
     static const char *const resolver[] = {"/etc/hosts", "/etc/resolv.conf", "/etc/nsswitch.conf"};
@@ -104,6 +112,8 @@ static void list_needs(struct sandbox *sandbox, const struct conf *conf)
     free(more_settings);
     for (size_t i = 0; i < N_ELEMENTS(resolver); i++)
         need(sandbox, resolver[i], true);
+    if (reads_passwd(conf_str(conf, SETTING_database)))
+        need(sandbox, "/etc/passwd", true);
     for (size_t i = 0; i < N_ELEMENTS(places); i++)
         need(sandbox, conf_str(conf, places[i]), true);
     for (size_t i = 0; i < N_ELEMENTS(database); i++)
