@@ -112,7 +112,8 @@ migrations = custom_target('migrations',
     '../../schemas/sql/0011_states.sql', '../../schemas/sql/0012_floor.sql',
     '../../schemas/sql/0013_definitions.sql',
     '../../schemas/sql/0014_reserve.sql',
-    '../../schemas/sql/0015_names.sql', '../../schemas/sql/0016_observations.sql'],
+    '../../schemas/sql/0015_names.sql', '../../schemas/sql/0016_observations.sql',
+    '../../schemas/sql/0017_reserve_noise.sql'],
   command: [find_program('../../schemas/sql/embed.sh'), '@OUTPUT@', '@INPUT@'])
 platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, systemd, threads, math]
 common_platform = static_library('common_platform', platform_sources, node_platform_sources,

@@ -9,8 +9,13 @@
 #define MARGIN_MOST (128u * MIB)
 
 static const struct db_statement measure = {.sql = "SELECT pg_relation_size('disk_reserve')"};
+/* A row has 119 hashes of 64 bytes. To save time, the rows repeat after 2 MiB, which is more than a
+ * file system compresses in one piece. */
 static const struct db_statement grow = {
-    .sql = "INSERT INTO disk_reserve SELECT '' FROM generate_series(1, $1::bigint)"};
+    .sql = "INSERT INTO disk_reserve SELECT '', substr("
+           "(SELECT string_agg(sha512(float8send(random())), '') "
+           "FROM generate_series(1, 119 * least($1::bigint, 256))), "
+           "(i % 256 * 7616 + 1)::int, 7616) FROM generate_series(0, $1::bigint - 1) AS i"};
 static const struct db_statement release = {.sql = "TRUNCATE disk_reserve"};
 
 static uint64_t lesser(uint64_t a, uint64_t b)

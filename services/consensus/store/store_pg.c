@@ -11,7 +11,7 @@
 #include "common/pure/base/must.h"
 
 #define FENCE LEDGER_FENCE
-#define SCHEMA_MIN 15u
+#define SCHEMA_MIN 17u
 /* Longer than a connection waits before it tries again. */
 #define FULL_MEMORY_MS 15000u
 
