@@ -107,10 +107,10 @@ static void answer_from(struct lookup *lookup, struct looked_up *at)
         return;
     if (!lookup->is_record)
         space = at->block.bundles[lookup->index].body.space;
-    if (!reads_may(lookup->reads, &lookup->asker, space))
+    if (lookup->is_proof)
+        prove(lookup, at, space); /* it checks the right itself */
+    else if (!reads_may(lookup->reads, &lookup->asker, space))
         refuse(lookup, APM_ERR_DENIED, "this actor may not read the namespace");
-    else if (lookup->is_proof)
-        prove(lookup, at, space);
     else if (!lookup->is_record)
         answer(lookup, APM_OK, record_json_of_bundle(at, lookup->index, state_of(lookup)));
     else if (records_find(&at->records, space, lookup->index, &record))

@@ -7,7 +7,7 @@
  * "any". All answer {"signed": a proof with one signature}, without epochs. For a record there may
  * be "certified", a proof with a certificate, and for an object its "value" in hex. With
  * "content_from": OFFSET, `record_proof` answers {"size", "piece"} of the bundle or derived event
- * instead.
+ * instead. It needs the right to read the namespace, except for an anchor with a sealed cut.
  */
 #ifndef APM2_PROVE_H
 #define APM2_PROVE_H

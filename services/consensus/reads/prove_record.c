@@ -120,6 +120,22 @@ static struct proving *new_job(struct reads *reads, const struct asker *asker,
     return job;
 }
 
+/* A sealed cut names no namespace, and every tenant needs this record to prove its observations. */
+static bool is_sealed_anchor(const struct record *record)
+{
+    union event_payload payload;
+    struct wire_sealed_cut cut;
+    struct wire_event event;
+
+    return record->code == OUTCOME_APPLIED && record->bundle != NULL &&
+           record->bundle->events.n == 1 &&
+           wire_decode_as(WIRE_event, record->event, &event) == WIRE_OK &&
+           event_type_of(event.type) == EVENT_ObservationsAnchored &&
+           event_payload_decode(EVENT_ObservationsAnchored, event.payload, &payload).verdict ==
+               PAYLOAD_OK &&
+           wire_decode_as(WIRE_sealed_cut, payload.ObservationsAnchored.cut, &cut) == WIRE_OK;
+}
+
 void prove_record(struct reads *reads, const struct asker *asker, const struct prove_wish *wish,
                   const struct prove_target *target)
 {
@@ -131,12 +147,14 @@ void prove_record(struct reads *reads, const struct asker *asker, const struct p
                      "try again shortly, or ask another node");
     } else if (!record_proof_first(target, &first)) {
         reads_refuse(reads, asker, APM_ERR_CORRUPT, "its block cannot be read", NULL);
-    } else if (!reads_may(reads, asker, first.space)) {
+    } else if (!reads_may(reads, asker, first.space) && !is_sealed_anchor(&first)) {
         reads_refuse(reads, asker, APM_ERR_DENIED, "this actor may not read the namespace", NULL);
     } else if (wish->is_content) {
         send_content(reads, asker, &first, wish->content_from);
     } else {
         struct proving *job = new_job(reads, asker, wish);
+        if (!reads_may(reads, asker, first.space))
+            job->certificate_bytes = 0; /* it would show the neighbouring records */
         record_proof_claim(&job->made, target, &first);
         record_proof_collect(&job->made, &walk);
         enum apm_err err =
