@@ -21,11 +21,11 @@ static void add_conflict(struct reading *reading, struct span object, uint64_t s
     json_t *winner = values_of(reading, object), *sides = json_array();
     struct wire_state_entry lost = {.op = 0};
 
-    for (size_t i = 0, size = 0; winner != NULL && i < rows.n && size < SIDES_BYTES_MAX;
-         size += rows.at[i++].bytes.size) {
+    for (size_t i = 0, size = 0; winner != NULL && i < rows.n && size < SIDES_BYTES_MAX; i++) {
         if (wire_decode_as(WIRE_state_entry, rows.at[i].bytes, &lost) != WIRE_OK)
             continue;
         json_t *side = entry_side_json(&lost);
+        size += json_dumpb(side, NULL, 0, JSON_COMPACT);
         /* An anchor may have chosen the value that had lost here. */
         if (json_u64(side, "time_ms") != json_u64(winner, "time_ms") ||
             !json_equal(json_object_get(side, "value"), json_object_get(winner, "value")))

@@ -1,17 +1,35 @@
 #include "services/anti-entropy/requests/proofs.h"
 
-#include <stdlib.h>
-
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "common/platform/proof/proof.h"
 #include "common/pure/base/hash.h"
+#include "services/anti-entropy/requests/entry_paths.h"
 
 #define ANCHOR_WAIT_MS 20000u
 #define PROOF_WAIT_MS 8000u
 /* Clients that want proofs cause an anchor at most this often. */
 #define PROOF_GAP_MS 4000u
+/* A proof is made in slices, between which other requests are served. A slice reads about so many
+ * leaves and so many rows. */
+#define SLICE_LEAVES 2048u
+#define SLICE_ROWS 512u
+#define FIRST_BATCH 4u
+#define PAGE_SLICES 8u
+#define PAGE_BYTES (512u * KIB)
+/* No file has room for so many entries, so the search for unanchored ones ends there. */
+#define LOOKED_ROWS_MAX 32768u
+
+struct proof_progress {
+    enum { PHASE_LOOK, PHASE_AWAIT_ANCHOR, PHASE_PROVE } phase;
+    struct entry_key next; /* empty: the phase has reached the end of the keys */
+    uint64_t n_looked;
+    bool has_news, has_new_value;
+
+    uint64_t anchor;
+    uint32_t n_slices, batch_max;
+    size_t n_bytes;
+};
 
 /* True while the request waits for an anchor that was proposed after it came. */
 static bool awaits_anchor(struct reading *reading, uint64_t patience_ms, uint64_t gap_ms)
@@ -59,80 +77,202 @@ enum apm_err lookup_anchor(struct reading *reading)
                    "the validators");
 }
 
-static json_t *path_json(const struct hash *leaves, size_t n, size_t index)
-{
-    struct merkle_path path;
+/* ---- proofs ---- */
 
-    merkle_path(leaves, n, index, &path);
-    return proof_base64_json(span_of(path.hashes, path.n_hashes * sizeof(struct hash)));
+static enum apm_err continue_later(struct reading *reading)
+{
+    reading->waits = reading->has_more_work = true;
+    return APM_OK;
 }
 
-static bool add_proven(void *context, const struct table_row *row,
-                       const struct wire_state_entry *entry)
+static bool is_in_ledger(const struct reading *reading)
 {
-    struct reading *reading = context;
-    const struct merged_state *state = reading->state;
-    const uint32_t bucket = entry_bucket(row->key);
+    return hash_eq(&reading->state->base.id, &reading->follower->ledger.is.manifest);
+}
+
+/* Reads one page. A row of the live layer, also a deletion, is a change since the last anchor. */
+static void look_for_news(struct reading *reading, struct proof_progress *progress)
+{
+    cache_flush(&reading->state->live);
+    struct table_rows rows =
+        tables_scan(reading->state->tables, LAYER_LIVE, entry_key_span(&progress->next),
+                    entry_key_span(&reading->end));
+
+    for (uint32_t i = 0; i < rows.n; i++) {
+        progress->has_news |= rows.at[i].number == LAYER_LIVE;
+        progress->has_new_value |= rows.at[i].number == LAYER_LIVE && rows.at[i].bytes.size > 0;
+    }
+    progress->n_looked += rows.n;
+    if (rows.n == 0 || progress->has_news || progress->n_looked > LOOKED_ROWS_MAX ||
+        rows.at[rows.n - 1].key.size >= ENTRY_KEY_BYTES_MAX) {
+        progress->phase = PHASE_AWAIT_ANCHOR;
+    } else {
+        entry_key_set(&progress->next, rows.at[rows.n - 1].key);
+        entry_key_byte(&progress->next, 0);
+    }
+    table_rows_release(&rows);
+}
+
+static bool needs_anchor(const struct reading *reading, const struct proof_progress *progress)
+{
+    return progress->has_news || reading->request->seen != 0 ||
+           follower_is_unfit_for_proofs(reading->follower) ||
+           (!is_in_ledger(reading) && reading->state->base.is.number > 0);
+}
+
+struct slice {
+    struct request *request;
+    struct entry_paths batch;
+    uint32_t n_rows;
+    size_t n_bytes;
+};
+
+static bool add_value(void *context, const struct table_row *row,
+                      const struct wire_state_entry *entry)
+{
+    struct slice *slice = context;
+    struct proof_progress *progress = slice->request->proof;
     struct entry_key own;
 
-    entry_key_value(&own, entry);
-    if (!span_eq(row->key, entry_key_span(&own)))
-        return true; /* a defect or a runner-up */
-    struct table_rows rows = tables_leaves(state->tables, LAYER_BASE, &bucket, 1);
-    struct hash *leaves = mem_new(rows.n + 1, sizeof(*leaves));
-    uint32_t index = 0;
-    for (uint32_t i = 0; i < rows.n; i++) {
-        leaves[i] = rows.at[i].leaf;
-        index = span_eq(rows.at[i].key, row->key) ? i : index;
+    if (slice->batch.n == progress->batch_max || slice->n_rows++ == SLICE_ROWS ||
+        slice->n_bytes >= READING_PAGE_BYTES) {
+        entry_key_set(&progress->next, row->key);
+        return false;
     }
-    if (rows.n > 0)
-        reading_add(
-            reading,
-            json_pack("{s:o, s:o, s:i, s:i, s:o, s:o}", "key", proof_base64_json(row->key), "entry",
-                      proof_base64_json(row->bytes), "index", index, "leaves", rows.n, "path",
-                      path_json(leaves, rows.n, index), "bucket_path",
-                      path_json((const void *)state->base.is.roots.data, ENTRY_BUCKETS, bucket)));
-    free(leaves);
-    table_rows_release(&rows);
-    return reading->n_bytes <= JSON_BYTES_MAX;
+    slice->n_bytes += row->key.size + row->bytes.size;
+    entry_key_value(&own, entry);
+    if (span_eq(row->key, entry_key_span(&own))) {
+        json_array_append_new(slice->request->proven, entry_paths_add(&slice->batch, row));
+    } else if (fold_rule_of(entry->kind) == FOLD_ONCE) { /* only defects follow */
+        entry_key_object(&progress->next, RANGE_VALUE, entry);
+        entry_key_successor(&progress->next);
+        return false;
+    }
+    return true;
 }
 
-static bool note_unanchored(void *context, const struct table_row *row,
-                            const struct wire_state_entry *entry)
+static void prove_slice(struct reading *reading, struct proof_progress *progress)
 {
-    struct reading *reading = context;
+    struct cache base = {.tables = reading->state->tables, .layer = LAYER_BASE};
+    struct slice slice = {.request = reading->request};
+    const struct entry_key from = progress->next;
 
-    (void)entry;
-    reading->waits = row->number == LAYER_LIVE;
-    return !reading->waits;
+    progress->next.size = 0;
+    cache_scan(&base, entry_key_span(&from), entry_key_span(&reading->end), add_value, &slice);
+    const uint32_t n_leaves = entry_paths_fill(&slice.batch, reading->state);
+    const uint32_t n_affordable = 1 + SLICE_LEAVES * slice.batch.n / (n_leaves + 1);
+    progress->batch_max = n_affordable < ENTRY_PATHS_MAX ? n_affordable : ENTRY_PATHS_MAX;
+    progress->n_slices += slice.batch.n > 0;
+    for (uint32_t i = 0; i < slice.batch.n; i++)
+        progress->n_bytes += json_dumpb(slice.batch.entries[i], NULL, 0, JSON_COMPACT);
+    if (!tables_are_good(reading->state->tables))
+        progress->anchor = 0; /* the slice is incomplete, so the next try begins again */
+}
+
+/* Anchors under the rules 5 count the entries of each set and counter. */
+static void add_size(struct reading *reading)
+{
+    struct entry_paths batch = {.n = 0};
+    struct entry_key key = reading->prefix;
+    const struct span wanted = entry_key_span(&key);
+
+    key.bytes[0] = RANGE_SIZE;
+    struct table_rows rows = tables_get(reading->state->tables, LAYER_BASE, &wanted, 1);
+    if (rows.n == 1)
+        json_object_set_new(reading->answer, "size", entry_paths_add(&batch, &rows.at[0]));
+    (void)entry_paths_fill(&batch, reading->state);
+    table_rows_release(&rows);
+}
+
+static enum apm_err refuse_absent(struct reading *reading)
+{
+    if (reading->request->proof->has_new_value ||
+        (!is_in_ledger(reading) && reading->state->base.is.number > 0))
+        return explain(&reading->detail, APM_ERR_NOT_CURRENT,
+                       "no anchor holds this observation yet: that needs a quorum");
+    return explain(&reading->detail, APM_ERR_NOT_FOUND, "nobody has observed %s%s",
+                   json_object_get(reading->args, "slot") != NULL ? "this member of " : "",
+                   json_text(reading->args, "id"));
+}
+
+/* A client of 0.3.0 would take a page for the whole, so it gets all entries or an error. */
+static enum apm_err prove_page(struct reading *reading, struct proof_progress *progress)
+{
+    const bool is_paged = json_flag(reading->args, "paged");
+    const bool is_first = json_text(reading->args, "after")[0] == 0;
+
+    if (!is_in_ledger(reading))
+        return refuse_absent(reading);
+    if (progress->anchor != reading->state->base.is.number || progress->next.size == 0) {
+        progress->anchor = reading->state->base.is.number;
+        progress->next = reading->next;
+        progress->n_bytes = progress->n_slices = 0;
+        json_array_clear(reading->request->proven);
+    }
+    prove_slice(reading, progress);
+    const bool is_full = is_paged
+                             ? progress->n_slices >= PAGE_SLICES || progress->n_bytes >= PAGE_BYTES
+                             : progress->n_bytes > JSON_BYTES_MAX;
+    if (progress->next.size > 0 && !is_full)
+        return continue_later(reading);
+    if (is_first && json_array_size(reading->request->proven) == 0)
+        return refuse_absent(reading);
+    if (is_first && is_paged)
+        add_size(reading);
+    json_array_extend(reading->list, reading->request->proven);
+    name_anchor(reading);
+    reading->next = progress->next;
+    return APM_OK;
+}
+
+/* False: the argument "slot" is there, but names no member. */
+static bool select_member(struct reading *reading)
+{
+    struct hash slot;
+
+    if (json_object_get(reading->args, "slot") == NULL)
+        return true;
+    if (fold_rule_of(reading->kind) != FOLD_SET ||
+        !json_field_hex(reading->args, "slot", sizeof(slot), &slot))
+        return false;
+    entry_key_byte(&reading->prefix, PART_SLOT);
+    entry_key_add(&reading->prefix, hash_span(&slot));
+    reading->next = reading->end = reading->prefix;
+    entry_key_successor(&reading->end);
+    return true;
 }
 
 enum apm_err lookup_proof(struct reading *reading)
 {
-    struct merged_state *state = reading->state;
-    struct cache base = {.tables = state->tables, .layer = LAYER_BASE};
-    const bool is_in_ledger = hash_eq(&state->base.id, &reading->follower->ledger.is.manifest);
+    struct request *request = reading->request;
 
-    if (!state->config.has_anchors)
+    if (!reading->state->config.has_anchors)
         return explain(&reading->detail, APM_ERR_REJECTED, REPORT_RULES_TEXT);
     if (json_text(reading->args, "id")[0] == 0)
         return explain(&reading->detail, APM_ERR_BAD_INPUT, "id: is missing");
-    if (reading->request->seen == 0)
-        reading_scan(reading, &state->live, note_unanchored);
-    if ((reading->waits || reading->request->seen != 0 ||
-         follower_is_unfit_for_proofs(reading->follower) ||
-         (!is_in_ledger && state->base.is.number > 0)) &&
+    if (!select_member(reading))
+        return explain(&reading->detail, APM_ERR_BAD_INPUT,
+                       "slot: must be the hash of a set's member");
+    /* Meanwhile the stored buckets are those of two anchors. */
+    reading->waits = reading->state->is_adopting;
+    if (reading->waits)
+        return APM_OK;
+    if (request->proof == NULL) {
+        request->proven = json_array();
+        request->proof = mem_new(1, sizeof(*request->proof));
+        *request->proof = (struct proof_progress){
+            .phase = json_u64(reading->args, "anchor") > 0 ? PHASE_PROVE : PHASE_LOOK,
+            .next = reading->next,
+            .batch_max = FIRST_BATCH};
+    }
+    struct proof_progress *progress = request->proof;
+    if (progress->phase == PHASE_LOOK)
+        look_for_news(reading, progress);
+    if (progress->phase == PHASE_LOOK)
+        return continue_later(reading);
+    if (progress->phase == PHASE_AWAIT_ANCHOR && needs_anchor(reading, progress) &&
         awaits_anchor(reading, PROOF_WAIT_MS, PROOF_GAP_MS))
         return APM_OK;
-    reading->next = reading->prefix;
-    if (is_in_ledger)
-        reading_scan(reading, &base, add_proven);
-    name_anchor(reading);
-    if (json_array_size(reading->list) > 0)
-        return APM_OK;
-    if (reading->request->seen != 0)
-        return explain(&reading->detail, APM_ERR_NOT_CURRENT,
-                       "no anchor holds this observation yet: that needs a quorum");
-    return explain(&reading->detail, APM_ERR_NOT_FOUND, "nobody has observed %s",
-                   json_text(reading->args, "id"));
+    progress->phase = PHASE_PROVE;
+    return prove_page(reading, progress);
 }

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
-#include "common/platform/json/json_show.h"
 #include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
@@ -142,10 +141,12 @@ enum request_step queries_answer(struct queries *queries, struct request *reques
     } else {
         request->tried_ms = clock_mono_ms();
     }
-    char *text = err == APM_OK && !reading.waits ? json_show(reading.answer, JSON_COMPACT) : NULL;
+    /* Pages are measured in this form. Clients escape hidden characters when they show them. */
+    char *text = err == APM_OK && !reading.waits ? json_dumps(reading.answer, JSON_COMPACT) : NULL;
     if (text != NULL && strlen(text) > JSON_BYTES_MAX)
-        err = explain(&reading.detail, APM_ERR_TOO_LARGE,
-                      "the answer has more than 1 MiB: name an id and a kind");
+        err = explain(
+            &reading.detail, APM_ERR_TOO_LARGE,
+            "the answer has more than 1 MiB: a proof of that size needs a client newer than 0.3.0");
     if (!reading.waits && err == APM_OK)
         request_reply(&state->host, request, err, log_text(text));
     else if (!reading.waits)
@@ -155,5 +156,5 @@ enum request_step queries_answer(struct queries *queries, struct request *reques
     json_decref(reading.list);
     if (!reading.waits)
         return REQUEST_ENDED;
-    return is_merging ? REQUEST_UNFINISHED : REQUEST_PARKED;
+    return is_merging || reading.has_more_work ? REQUEST_UNFINISHED : REQUEST_PARKED;
 }

@@ -29,6 +29,7 @@ struct reading {
     size_t n_bytes;
     uint64_t limit;
     bool waits;
+    bool has_more_work; /* it waits only for its next turn */
     struct error_detail detail;
 };
 

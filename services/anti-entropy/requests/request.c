@@ -21,6 +21,8 @@ struct request *request_new(const struct client_request *message)
 
 void request_destroy(struct request *request)
 {
+    free(request->proof);
+    json_decref(request->proven);
     json_decref(request->args);
     free(request);
 }

@@ -26,6 +26,11 @@ struct request {
     uint64_t came_ms;
     uint64_t tried_ms; /* when it came, or last read the state */
     uint64_t seen;     /* while it waits: the number of the last change or anchor, plus one */
+
+    /* Of a proof, between its slices. */
+    struct proof_progress *proof;
+    json_t *proven;
+
     uint8_t frame[];
 };
 
