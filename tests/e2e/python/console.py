@@ -2,6 +2,7 @@
 CONSOLE_LEASES is the size of the long list. GUARDED is a gateway that needs credentials, and
 STATUS_PAGE a node's status page."""
 
+import base64
 import json
 import os
 import pathlib
@@ -220,6 +221,25 @@ class Console(Case):
             self.contains("td[data-label=Id]", "audit")
         self.contains("td[data-label=Result]", "lost")
         self.look("observations")
+
+    def test_5_a_file_opens_as_text_or_is_saved(self):
+        author = self.caller("reporter", "--right", "observe/put")
+        command("key", "name", author.get("caller")["key"], "Mara <b>")
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.browser.call("Page.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
+        for name, content, shown in ("a.html", MARKUP.encode(), [MARKUP]), ("b.bin", b"\xff", []):
+            encoded = base64.b64encode(content).decode()
+            file = {"value": {"name": f"x/{name}"}, "file_base64": encoded}
+            author.post("observations/put", id=f"logs/{name}", kind="Log", copies=4, **file)
+            self.open("observations", prefix=f"logs/{name}")
+            self.shows("td[data-label=Author] bdi", "Mara <b>")
+            self.browser.click("td[data-label=Value] a")
+            self.shows("a[download]", f"x_{name}")
+            self.shows("[data-key=Content] pre", *shown)
+            self.look(f"file-{name}")
+            self.browser.click("a[download]")
+            self.until((folder / f"x_{name}").exists, "the download")
+            self.assertEqual((folder / f"x_{name}").read_bytes(), content)
 
     def test_6_capabilities_are_a_tree(self):
         rights = ["--right", "capability/*", "--right", "lease/*"]

@@ -9,6 +9,7 @@ import { approval, approvals, proposals } from "./approvals.js";
 import { capabilities } from "./capabilities.js";
 import { copy } from "./command.js";
 import { el, show } from "./dom.js";
+import { file } from "./file.js";
 import { lease, leases } from "./leases.js";
 import { object, objects } from "./objects.js";
 import { observations } from "./observations.js";
@@ -17,7 +18,7 @@ import { type, types } from "./types.js";
 
 const VIEWS = new Map(
   Object.entries({
-    ...{ leases, lease, objects, object, observations, types, type },
+    ...{ leases, lease, objects, object, observations, file, types, type },
     ...{ approvals, approval, capabilities, proposals },
   }),
 );

@@ -10,8 +10,20 @@ const { badge, mono, quiet, section, table } = parts;
 const POLL_MS = 2000;
 const VALUE_LENGTH = 120;
 
-const author = (row) => (/^[0-9a-f]{64}$/.test(row.author) ? parts.key(row.author) : row.author);
-const value = (row) => mono(parts.shorten(JSON.stringify(row.value), VALUE_LENGTH));
+function author(row) {
+  if (row.author === "") return quiet("shared");
+  return /^[0-9a-f]{64}$/.test(row.author) ? parts.key(row.author) : row.author;
+}
+
+function value(row) {
+  const href = parts.address("file", { name: row.id, kind: row.kind });
+  const [up, down] = [row.increases, row.decreases].map((sum) => JSON.stringify(sum));
+  return [
+    mono(parts.shorten(JSON.stringify(row.value), VALUE_LENGTH)),
+    down !== undefined && quiet(` (${up} − ${down})`),
+    row.file !== undefined && [" ", el("a", { href }, "Open the file")],
+  ];
+}
 
 function standing({ provisional, anchor }) {
   if (provisional === undefined) return badge(anchor > 0 ? "anchored" : "new");
@@ -24,7 +36,7 @@ function valueTable(rows) {
     Kind: (row) => row.kind,
     Value: value,
     Author: author,
-    Reported: (row) => parts.when(row.time_ms),
+    Reported: (row) => parts.when(row.updated_ms ?? row.time_ms),
     State: standing,
   });
 }

@@ -2,6 +2,7 @@
 
 import { caller, queryOf } from "./api.js";
 import { el } from "./dom.js";
+import { nameOf } from "./names.js";
 
 export const PAGE_ROWS = 50;
 
@@ -68,9 +69,12 @@ export function quiet(...children) {
   return el("span", { class: "quiet" }, children);
 }
 
+export function digest(hex) {
+  return el("code", { title: hex }, `${hex.slice(0, 12)}…`);
+}
+
 export function key(hex) {
-  const short = el("code", { title: hex }, `${hex.slice(0, 12)}…`);
-  return hex === caller.key ? [short, quiet(` (${caller.name})`)] : short;
+  return [nameOf(hex), digest(hex), hex === caller.key && quiet(` (${caller.name})`)];
 }
 
 // Anybody may have the same name, so the key's first digits always stand beside it.

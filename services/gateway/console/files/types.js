@@ -121,7 +121,7 @@ function versionsOf(versions) {
     Version: (version) => [version.version, version.newest && [" ", badge("in force", "good")]],
     Registered: (version) => when(version.registered_ms),
     By: (version) => key(version.registered_by),
-    Digest: (version) => key(version.digest),
+    Digest: (version) => parts.digest(version.digest),
   });
 }
 
