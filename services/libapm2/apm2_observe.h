@@ -3,6 +3,7 @@
  *
  *     apm2_observe_put, apm2_observe_add, apm2_observe_subtract, apm2_observe_remove   one write
  *     apm2_observe_report   up to 1000 writes under one signature, files, and all options
+ *     apm2_observe_cleanup  removal by prefix and by age
  *     apm2_observe_get, apm2_observe_file   one id
  *     apm2_observe_read     lists, watches, conflicts, late writes and proofs
  *
@@ -78,6 +79,29 @@ APM2_API uint32_t apm2_observe_subtract(struct apm2_session *session, const char
 APM2_API uint32_t apm2_observe_remove(struct apm2_session *session, const char *id,
                                       const char *kind, struct apm2_error_detail *ret_detail);
 
+struct apm2_cleanup {
+    size_t size;            /* sizeof(struct apm2_cleanup): later versions append fields */
+    const char *prefix;     /* of the ids; it may be NULL or empty only with `all` */
+    const char *kind;       /* NULL: any */
+    uint64_t older_than_ms; /* since the value's last write; 0: any age */
+    bool all;               /* the whole namespace */
+    bool dry_run;           /* only list what would be removed */
+    const char *after;      /* the last result's "next" */
+    const char *space;      /* NULL: the session's */
+    uint64_t
+        timeout_ms; /* for each request to the nodes; 0: 30 s to list, and 3 minutes to remove */
+};
+
+/* Lists one page of values, and removes those that match. Call it again while the result has
+ * "next". The result also has "values", the {"id", "kind"} that were removed; "listed", the number
+ * that were looked at; and "undated", the number that stay because nodes of 0.3.0 do not tell their
+ * last write. A write that is stamped after the listing survives. A failed call is safe to repeat.
+ */
+APM2_API bool apm2_call_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,
+                                struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+APM2_API bool apm2_observe_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,
+                                   char **ret_json, struct apm2_error_detail *ret_detail);
+
 enum apm2_observe_what {
     /* {"values", "nodes"}, and "next" unless it is the last page. A large set comes in parts, of
      * which all but the last have "partial". */
@@ -105,6 +129,10 @@ struct apm2_observe_query {
     uint64_t wait_ms;    /* WATCH: for a change, up to 10 s */
     const char *space;   /* NULL: the session's */
     uint64_t timeout_ms; /* beside `wait_ms`; 0: 30 s */
+    const char *member;  /* PROOF: only this member of the set `kind`, as JSON */
+    /* PROOF: also that the set or counter `kind` has no other entries. It needs version 5 of the
+     * rules, and a verifier newer than 0.3.0. */
+    bool complete;
 };
 
 APM2_API bool apm2_call_observations(struct apm2_session *session,

@@ -454,10 +454,16 @@ static void observed(void)
     EXPECT(apm2_observe_put(session, "c", "Load", "{", &why) == 0 && is("BAD_INPUT"));
     EXPECT(apm2_observe_put(session, "c", "Load", "0.5", &why) > 0);
     EXPECT(apm2_observe_add(session, "c", "counter:n", 40, &why) > 0);
-    EXPECT(apm2_observe_add(session, "c", "counter:n", 2, &why) > 0);
+    EXPECT(apm2_observe_add(session, "c", "counter:n", 5, &why) > 0);
+    EXPECT(apm2_observe_subtract(session, "c", "counter:n", 3, &why) > 0);
     await_observed(session, "Load", "\"value\":0.5");
     await_observed(session, "counter:n", "\"value\":42");
     EXPECT(apm2_observe_remove(session, "c", NULL, &why) >= 2);
+    await_observed(session, NULL, "\"values\":[]");
+    const struct apm2_cleanup cleanup = {.size = sizeof(cleanup), .prefix = "c"};
+    EXPECT(apm2_observe_put(session, "c", "Load", "1", &why) > 0);
+    await_observed(session, "Load", "\"value\":1");
+    EXPECT(apm2_observe_cleanup(session, &cleanup, NULL, &why));
     await_observed(session, NULL, "\"values\":[]");
     apm2_session_close(&session);
 }

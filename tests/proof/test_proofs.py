@@ -17,6 +17,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PYTHON = ROOT / "services/libapm2/python"
 sys.path.insert(0, str(PYTHON))
 
+import anchors  # noqa: E402
 import apm2_proof  # noqa: E402
 import mutations  # noqa: E402
 import workshop  # noqa: E402
@@ -61,21 +62,29 @@ class Verifiers(unittest.TestCase):
         self.assertEqual(report.get("cause", "VALID"), cause, report["sentence"])
 
 
-class Vectors(Verifiers):
+class ObservationVectors(Verifiers):
     """Proofs of a real cluster."""
+
+    folder = VECTORS / "observations"
 
     @classmethod
     def setUpClass(cls):
-        cls.open(VECTORS / "genesis.json")
+        cls.open(cls.folder / "genesis.json")
 
     def test_each_has_the_listed_result(self):
-        listed = json.loads((VECTORS / "expected.json").read_text())
+        listed = json.loads((self.folder / "expected.json").read_text())
         for row in listed:
             demands = {name: row[name] for name in ("nonce", "min_epoch") if name in row}
-            report = self.report((VECTORS / row["file"]).read_bytes(), **demands)
+            report = self.report((self.folder / row["file"]).read_bytes(), **demands)
             self.assertEqual(report["sentence"], row["sentence"], row["file"])
-        files = {path.name for path in VECTORS.iterdir()} - {"genesis.json", "expected.json"}
+        files = {path.name for path in self.folder.glob("*.*")} - {"genesis.json", "expected.json"}
         self.assertEqual({row["file"] for row in listed}, files)
+
+
+class Vectors(ObservationVectors):
+    """Those of another cluster, with all other claims."""
+
+    folder = VECTORS
 
     def test_the_page_shows_a_vector_and_what_was_signed(self):
         page, text = PAGE.read_text(), (VECTORS / "lease-held.json").read_text()
@@ -266,6 +275,56 @@ class MadeUp(Verifiers):
             verdicts = {self.verdict_with(mixed, str(nonce)) for nonce in range(12)}
             self.assertEqual(verdicts, {"VALID", "BAD_SIGNATURE"})
 
+    def anchored(self):
+        state = anchors.State(self.cluster()).last("Note", 1)
+        state.members("set:s", "a", "b", "c").members("set:t", "a", "b", "d")
+        state.counter("counter:n", 1001, 2000, 5, 7).counter("counter:top", 2**63 - 1, 3, 9)
+        return state.anchored()
+
+    def test_a_complete_proof_states_the_total(self):
+        state = self.anchored()
+        report = self.report(state.proof("counter:n", True))
+        facts = [report[name] for name in ("complete", "total", "increases", "decreases")]
+        self.assertEqual(facts, [True, -987, 1013, 2000])
+        self.assertIn("had the total -987 at anchor 7", report["sentence"])
+        self.assertEqual(report["observations"][0]["author"], "")
+        self.assertEqual(self.report(state.proof("counter:top", True))["total"], 2**63 - 4)
+        self.assertEqual(self.report(state.proof("set:s", True))["members"], 3)
+
+    def test_another_proof_of_a_set_or_a_total_may_be_a_part(self):
+        state = self.anchored()
+        for kind, complete in ("set:s", False), ("counter:n", False), ("Note", None):
+            report = self.report(state.proof(kind, False))
+            self.assertIs(report.get("complete"), complete)
+            self.assertEqual("only a part" in report["sentence"], complete is False)
+            self.assertNotIn("total", report)
+
+    def test_no_entry_of_a_complete_proof_can_be_deleted_repeated_or_swapped(self):
+        state = self.anchored()
+        other = state.proof("set:t", True)
+        earlier = anchors.State(self.cluster()).members("set:s", "a", "b").anchored()
+        for kind in "set:s", "counter:n":
+            proof = state.proof(kind, True)
+            entries = proof["entries"]
+            for i in range(len(entries)):
+                rest = entries[:i] + entries[i + 1 :]
+                self.expect("INCOMPLETE", proof | {"entries": rest})
+                self.expect("MALFORMED", proof | {"entries": rest + rest[-1:]})
+                self.expect("INCOMPLETE", proof | {"entries": rest + other["entries"][:1]})
+            self.expect("MALFORMED", proof | {"entries": entries[::-1]})
+            self.expect("MALFORMED", proof | {"entries": []})
+            self.expect("INCOMPLETE", proof | {"size": other["size"]})
+            self.expect("OTHER_CONTENT", proof | {"size": entries[0]})
+            self.expect("NOT_INCLUDED", proof | {"size": earlier.proof("set:s", True)["size"]})
+            self.expect("MALFORMED", state.proof(kind, False) | {"format": proof["format"]})
+
+    def test_both_verifiers_show_any_observed_value_alike(self):
+        state = anchors.State(self.cluster()).members("set:s", *anchors.VALUES).anchored()
+        self.expect("VALID", state.proof("set:s", True))
+        state = anchors.State(self.cluster()).members("set:s", {"a\0": 1}, 2**64 - 1).anchored()
+        proven = self.report(state.proof("set:s", False))["observations"]
+        self.assertEqual([one["value"] for one in proven], [None, None])
+
     def test_fuzzed_against_each_other(self):
         first = int(os.environ.get("PROOF_SEED", 0))
         n_cases = int(os.environ.get("PROOF_CASES", 40))
@@ -277,17 +336,20 @@ class MadeUp(Verifiers):
         self.assertGreaterEqual(len(causes), 8)
 
     def fuzz(self, seed, causes):
+        make = anchors.any_proof if seed % 4 == 3 else workshop.Cluster.any_proof
         for oddness in (0.02, 0.1):
-            odd = self.cluster(f"{seed} {oddness}", oddness).any_proof()
+            odd = make(self.cluster(f"{seed} {oddness}", oddness))
             causes[self.report(odd).get("cause", "VALID")] += 1
         cluster = self.cluster(seed)
-        proof = cluster.any_proof()
+        proof = make(cluster)
         sound = self.report(proof)
         self.assertTrue(sound["valid"], sound)
         for _ in range(25):
             text = mutations.mutated(cluster.random, proof)
             report = self.report(text)
             causes[report.get("cause", "VALID")] += 1
+            if report.get("complete"):
+                self.assertEqual(report["observations"], sound["observations"], text)
             for member in ("chain", "epoch", "lease", "object", "record", "bundle", "content"):
                 if report["valid"] and member in report:
                     self.assertEqual(report[member], sound[member], text)

@@ -349,6 +349,15 @@ class Cluster:
             return self.sign(proof)
         return proof | {"certificate": self._certificate(40, entries, 12)}
 
+    def anchor(self, payload):
+        kind = "LeaseIssued" if self.is_odd() else "ObservationsAnchored"
+        event = pack([0x209, kind, bytes(32), "apm2-msgpack", 1, NOW_MS, 0, pack(payload)])
+        body = pack([0x20A, self.chain, "kernel", bytes(32), 1, 9, 1, bytes(32)])
+        content = pack([0x20B, body, bytes(64), [event]])
+        claim = {"namespace": "kernel", "height": 12, "seq": 41, "subject": digest(content).hex()}
+        claim |= {"position": 0, "outcome": "ANCHOR_OUTDATED" if self.is_odd() else "APPLIED"}
+        return self.sign(self._proof(record=claim, content=b64(content)))
+
     def any_proof(self):
         random = self.random
         for _ in range(random.choice([0, 0, 1, 2])):

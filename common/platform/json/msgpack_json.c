@@ -130,6 +130,9 @@ static json_t *read_map(struct reader *reader, unsigned depth)
 
     for (uint32_t i = 0; i < n && reader->verdict == WIRE_OK; i++) {
         struct span key = reader_str(reader, CONTAINER_MAX);
+        /* jansson prints a name with U+0000, but then cannot read the whole text. */
+        if (key.size > 0 && memchr(key.data, 0, key.size) != NULL)
+            reader->verdict = WIRE_BAD_TYPE;
         if (reader->verdict == WIRE_OK &&
             json_object_setn_new(object, (const char *)key.data, key.size,
                                  read_value(reader, depth - 1)) != 0)
@@ -173,8 +176,10 @@ static json_t *read_value(struct reader *reader, unsigned depth)
         return json_null();
     case READER_BOOL:
         return json_boolean(reader_bool(reader));
-    case READER_UINT:
-        return json_integer((json_int_t)reader_u64(reader));
+    case READER_UINT: {
+        const uint64_t number = reader_u64(reader);
+        return number <= INT64_MAX ? json_integer((json_int_t)number) : NULL;
+    }
     case READER_INT:
         return json_integer(reader_i64(reader));
     case READER_STR: {

@@ -55,6 +55,8 @@ static void join(json_t *set, const json_t *part)
         json_object_set(set, "time_ms", json_object_get(part, "time_ms"));
         json_object_set(set, "author", json_object_get(part, "author"));
     }
+    if (json_u64(part, "updated_ms") > json_u64(set, "updated_ms"))
+        json_object_set(set, "updated_ms", json_object_get(part, "updated_ms"));
     if (anchor == 0 || (json_u64(set, "anchor") != 0 && anchor > json_u64(set, "anchor")))
         json_object_set(set, "anchor", json_object_get(part, "anchor"));
     if (json_u64(file, "time_ms") > json_u64(json_object_get(set, "file"), "time_ms"))

@@ -10,7 +10,7 @@
 
 /* All return new references. */
 json_t *json_of_span(struct span text);
-/* An actor's key in hex, or a node's name. */
+/* An actor's key in hex, or a node's name. Empty for a sum that several keys share. */
 json_t *entry_author_json(const struct wire_state_entry *entry);
 /* Null for a payload that has no JSON form. */
 json_t *entry_value_json(const struct wire_state_entry *entry);

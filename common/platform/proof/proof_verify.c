@@ -105,7 +105,7 @@ json_t *proof_verify(struct span text, const struct genesis *genesis,
 
     if (json == NULL)
         return proof_report_invalid(PROOF_MALFORMED, detail.text);
-    json_t *report = strcmp(json_text(json, "format"), OBSERVATION_PROOF_FORMAT) == 0
+    json_t *report = observation_proof_has_format(json)
                          ? observation_proof_report(
                                json, verify_json(json_object_get(json, "anchor"), genesis, demands))
                          : verify_json(json, genesis, demands);

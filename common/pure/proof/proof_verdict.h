@@ -20,7 +20,8 @@
     X(NOT_INCLUDED, "its certificate does not cover its claim: the proof was changed")             \
     X(OTHER_CONTENT, "its content is missing, or is not that of its claim")                        \
     X(WRONG_NONCE, "it was not made for this nonce")                                               \
-    X(EPOCH_TOO_OLD, "its epoch is older than required")
+    X(EPOCH_TOO_OLD, "its epoch is older than required")                                           \
+    X(INCOMPLETE, "it does not have exactly the entries of the set or counter")
 
 #define PROOF_VERDICT_ENUM(name, text) PROOF_##name,
 enum proof_verdict { PROOF_VERDICTS(PROOF_VERDICT_ENUM) };

@@ -3,13 +3,14 @@
 
 int cmd_observe_add(const struct invocation *invocation)
 {
-    struct apm2_observation item = {.op = APM2_OBSERVE_ADD,
+    const char *amount = invocation->n_args > 0 ? invocation->args[0] : "1";
+    const bool is_negative = amount[0] == '-';
+    struct apm2_observation item = {.op = is_negative ? APM2_OBSERVE_SUBTRACT : APM2_OBSERVE_ADD,
                                     .id = invocation->option[OPTION_id],
-                                    .kind = invocation->option[OPTION_kind],
-                                    .amount = 1};
+                                    .kind = invocation->option[OPTION_kind]};
 
-    if (invocation->n_args > 0 &&
-        (!quantity_read(invocation->args[0], no_units, &item.amount) || item.amount > INT64_MAX))
-        return say_usage(invocation, "N: a whole number from 0 to 9223372036854775807");
+    if (!quantity_read(amount + is_negative, no_units, &item.amount) || item.amount > INT64_MAX)
+        return say_usage(invocation,
+                         "N: a whole number from -9223372036854775807 to 9223372036854775807");
     return reporting_send(invocation, &item);
 }

@@ -8,7 +8,7 @@
 #include "services/cli/observe/observer.h"
 
 /* One row for each side. */
-static void print_table(struct table *table, const json_t *all)
+static void print_table(struct observer *observer, struct table *table, const json_t *all)
 {
     static const char *const headers[] = {"ID", "KIND", "AUTHOR", "AGE", "WON", "VALUE"};
     uint64_t now_ms = clock_wall_ms();
@@ -28,7 +28,7 @@ static void print_table(struct table *table, const json_t *all)
             age_text(now_ms > time_ms ? now_ms - time_ms : 0, age);
             table_add(table,
                       (const char *[]){json_text(conflict, "id"), json_text(conflict, "kind"),
-                                       observer_author(side).text, age,
+                                       observer_author(observer, side).text, age,
                                        json_flag(side, "won") ? "yes" : "no", value});
             free(value);
         }
@@ -36,16 +36,16 @@ static void print_table(struct table *table, const json_t *all)
     table_print(table);
 }
 
-static void print(const struct invocation *invocation, const json_t *all)
+static void print(struct observer *observer, const json_t *all)
 {
-    if (say_is_json(invocation)) {
+    if (say_is_json(observer->invocation)) {
         json_t *body = json_pack("{s:O}", "conflicts", all);
         output_json(body);
         json_decref(body);
     } else if (json_array_size(all) == 0) {
         (void)printf("no conflicts\n");
     } else {
-        print_table(&(struct table){.n_columns = 0}, all);
+        print_table(observer, &(struct table){.n_columns = 0}, all);
     }
 }
 
@@ -58,7 +58,7 @@ static void replay(struct observer *observer)
 
     if (observed_state_read(observer->invocation, &list, &state, &observer->error) == APM_OK) {
         json_t *all = record_merge_conflicts(state.merge, observer->query.since_ms);
-        print(observer->invocation, all);
+        print(observer, all);
         json_decref(all);
     }
     record_merge_destroy(&state.merge);

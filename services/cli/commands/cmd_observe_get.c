@@ -93,7 +93,8 @@ static void print_values(struct observer *observer)
     if (answer != NULL && say_is_json(observer->invocation)) {
         observer_print_json(answer);
     } else if (answer != NULL) {
-        observer_print_values(&(struct table){.n_columns = 0}, json_object_get(answer, "values"));
+        observer_print_values(observer, &(struct table){.n_columns = 0},
+                              json_object_get(answer, "values"));
         observer_print_nodes(json_u64(answer, "nodes"));
     }
     json_decref(answer);

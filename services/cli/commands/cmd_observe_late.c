@@ -4,9 +4,17 @@
 #include "common/platform/os/clock.h"
 #include "services/cli/observe/observer.h"
 
-static void print(struct table *table, const json_t *items)
+/* Nodes of 0.3.0 give no reason, and know only the horizon. */
+static const char *reason_of(const json_t *late)
 {
-    static const char *const headers[] = {"ID", "KIND", "AUTHOR", "AGE", "WRITE", "VALUE"};
+    return strcmp(json_text(late, "reason"), "removed") == 0 ? "stamped before a removal"
+                                                             : "cut off beyond the horizon";
+}
+
+static void print(struct observer *observer, struct table *table, const json_t *items)
+{
+    static const char *const headers[] = {"ID",    "KIND",   "AUTHOR", "AGE",
+                                          "WRITE", "REASON", "VALUE"};
 
     if (table->n_columns == 0)
         table_init(table, headers, N_ELEMENTS(headers));
@@ -14,10 +22,11 @@ static void print(struct table *table, const json_t *items)
         const json_t *late = json_array_get(items, i);
         char *value = observer_text(json_object_get(late, "value"));
         char age[32];
-        age_text(clock_wall_ms() - json_u64(late, "time_ms"), age);
-        table_add(table,
-                  (const char *[]){json_text(late, "id"), json_text(late, "kind"),
-                                   observer_author(late).text, age, json_text(late, "op"), value});
+        const uint64_t now_ms = clock_wall_ms(), time_ms = json_u64(late, "time_ms");
+        age_text(now_ms > time_ms ? now_ms - time_ms : 0, age);
+        table_add(table, (const char *[]){json_text(late, "id"), json_text(late, "kind"),
+                                          observer_author(observer, late).text, age,
+                                          json_text(late, "op"), reason_of(late), value});
         free(value);
     }
     table_print(table);

@@ -13,6 +13,7 @@
 #include "common/platform/proof/entry_json.h"
 
 #define ROWS_MAX 1000000u
+#define AUTHOR_COLUMN 1
 #define ROWS_AT_ONCE 1000u
 #define RECENT_REPORTS 4096u
 #define FOLLOW_PAUSE_NS 200000000
@@ -22,6 +23,7 @@ static const char *const columns[] = {"cursor", "author", "seq",    "namespace",
 
 struct listing {
     const struct invocation *invocation;
+    struct observer authors; /* only for the names of keys */
     struct table table;
     json_t *rows; /* not printed yet */
     uint64_t n_printed, dropped;
@@ -42,6 +44,9 @@ static void print_table(struct listing *listing)
             scalar_text(json_object_get(row, columns[j]), texts[j]);
             cells[j] = texts[j];
         }
+        const struct key_label author = observer_author(&listing->authors, row);
+        if (json_object_get(listing->authors.names, json_text(row, "author")) != NULL)
+            cells[AUTHOR_COLUMN] = author.text;
         char *payload = observer_text(json_object_get(row, "payload"));
         cells[N_ELEMENTS(columns) - 1] = payload;
         table_add(&listing->table, cells);
@@ -97,7 +102,7 @@ static struct span filter(const struct invocation *invocation, enum option optio
  */
 static void add_report(struct listing *listing, const struct observation_record *observed)
 {
-    static const char *const ops[REPORT_OPS] = {"put", "add", "remove"};
+    static const char *const ops[REPORT_OPS] = {"put", "add", "remove", "subtract"};
     const struct span kind = filter(listing->invocation, OPTION_kind),
                       id = filter(listing->invocation, OPTION_id);
     struct wire_reported item;
@@ -179,7 +184,8 @@ static int list_history(const struct invocation *invocation)
         .kind = filter(invocation, OPTION_kind),
         .key = filter(invocation, OPTION_id),
     };
-    struct listing listing = {.invocation = invocation, .rows = json_array()};
+    struct listing listing = {
+        .invocation = invocation, .authors.invocation = invocation, .rows = json_array()};
     bool is_following = has_option(invocation, OPTION_follow);
     const struct observation_visitor visitor = {&listing, add, is_following ? wait_for_more : NULL,
                                                 &listing.dropped};
@@ -200,6 +206,7 @@ static int list_history(const struct invocation *invocation)
     }
     genesis_destroy(&listing.genesis);
     json_decref(listing.rows);
+    json_decref(listing.authors.names);
     return err == APM_OK ? 0 : say_error(invocation, &error);
 }
 

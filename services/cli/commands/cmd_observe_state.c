@@ -12,7 +12,7 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/proof/entry_json.h"
 
-static void print_table(const json_t *all)
+static void print_table(struct observer *observer, const json_t *all)
 {
     static const char *const headers[] = {"ID", "KIND", "RULE", "AUTHOR", "DEFECTS", "VALUE"};
     struct table table;
@@ -26,9 +26,10 @@ static void print_table(const json_t *all)
         char *value = observer_text(json_object_get(object, "value"));
         (void)snprintf(n_defects, sizeof(n_defects), "%zu",
                        json_array_size(json_object_get(object, "defects")));
-        table_add(&table, (const char *[]){json_text(object, "id"), json_text(object, "kind"),
-                                           json_text(object, "rule"), observer_author(object).text,
-                                           n_defects, value});
+        table_add(&table,
+                  (const char *[]){json_text(object, "id"), json_text(object, "kind"),
+                                   json_text(object, "rule"),
+                                   observer_author(observer, object).text, n_defects, value});
         free(value);
     }
     table_print(&table);
@@ -40,7 +41,7 @@ struct state {
     uint64_t n_records, n_held, n_nodes;
 };
 
-static void print(const struct observer *observer, const struct state *state)
+static void print(struct observer *observer, const struct state *state)
 {
     const struct hash_text text = hash_to_text(&state->digest);
     const bool has_digest = observer->session.session == NULL;
@@ -56,7 +57,7 @@ static void print(const struct observer *observer, const struct state *state)
         json_decref(body);
         return;
     }
-    print_table(state->values);
+    print_table(observer, state->values);
     if (has_digest)
         (void)printf("digest %s of %llu observations\n", text.text,
                      (unsigned long long)state->n_records);

@@ -63,7 +63,7 @@ static void take_page(struct watch *watch, const json_t *page)
         free(line);
     }
     if (!say_is_json(watch->observer.invocation))
-        observer_print_values(&watch->table, news);
+        observer_print_values(&watch->observer, &watch->table, news);
     watch->n_left -= json_array_size(news);
     json_decref(news);
 }

@@ -168,12 +168,13 @@ static int prove_observation(const struct invocation *invocation)
     for (size_t i = 0; i < N_ELEMENTS(others); i++)
         if (has_option(invocation, others[i]) || invocation->n_args > 0 ||
             !has_option(invocation, OPTION_observation))
-            return say_usage(
-                invocation,
-                "name one thing to prove: --observation ID goes only with --kind and --namespace");
+            return say_usage(invocation, "name one thing to prove: --observation ID goes only with "
+                                         "--kind, --member, --complete and --namespace");
     if (observer_open(invocation, APM2_OBSERVE_PROOF, true, &observer) != APM_OK)
         return observer_close(&observer);
     observer.query.id = invocation->option[OPTION_observation];
+    observer.query.member = invocation->option[OPTION_member];
+    observer.query.complete = has_option(invocation, OPTION_complete);
     if (apm2_observe_read(observer.session.session, &observer.query, &text, &why))
         (void)deliver(invocation, observer.session.chain, text, &observer.error);
     else if (command_fail_detail(&observer.error, &why) == APM_ERR_PRUNED)
@@ -192,7 +193,8 @@ int cmd_proof_get(const struct invocation *invocation)
 
     if (has_option(invocation, OPTION_without_voters) && !has_option(invocation, OPTION_object))
         return say_usage(invocation, "--without-voters goes with --object");
-    if (has_option(invocation, OPTION_observation) || has_option(invocation, OPTION_kind))
+    if (has_option(invocation, OPTION_observation) || has_option(invocation, OPTION_kind) ||
+        has_option(invocation, OPTION_member) || has_option(invocation, OPTION_complete))
         return prove_observation(invocation);
     if (read_options(invocation, &options, &error) != APM_OK)
         return say_error(invocation, &error);

@@ -82,6 +82,7 @@ int observer_close(struct observer *observer)
         command_hint(&observer->error, READ_SESSION_DENIED_HINT);
     read_session_close(&observer->session);
     free(observer->after);
+    json_decref(observer->names);
     (void)fflush(stdout);
     return say_error(observer->invocation, &observer->error);
 }
@@ -149,16 +150,31 @@ void observer_print_json(const json_t *json)
     free(text);
 }
 
-struct author_text observer_author(const json_t *item)
+/* Observations need no quorum, so the names are as one node knows them, and are soon given up. */
+static json_t *read_names(const struct observer *observer)
+{
+    struct invocation asked = *observer->invocation;
+
+    asked.option[OPTION_stale] = "";
+    asked.option[OPTION_timeout] = "1s";
+    return key_names_read(&asked);
+}
+
+struct key_label observer_author(struct observer *observer, const json_t *item)
 {
     const char *author = json_text(item, "author");
-    struct author_text shown;
 
-    (void)snprintf(shown.text, sizeof(shown.text), "%.*s",
-                   strspn(author, "0123456789abcdef") == 2 * sizeof(struct key) ? KEY_DIGITS
-                                                                                : (int)ID_BYTES_MAX,
-                   author);
-    return shown;
+    if (author[0] == 0 && !json_flag(item, "removed"))
+        return key_label("(shared)", NULL);
+    if (strspn(author, "0123456789abcdef") != 2 * sizeof(struct key))
+        return key_label(author, NULL);
+    if (observer->names == NULL)
+        observer->names = read_names(observer);
+    const json_t *name = json_object_get(observer->names, author);
+    struct key_label label = key_label(author, name);
+    if (name == NULL)
+        label.text[KEY_DIGITS] = 0;
+    return label;
 }
 
 static const char *standing_of(const json_t *value)
@@ -170,7 +186,7 @@ static const char *standing_of(const json_t *value)
     return json_u64(value, "anchor") > 0 ? "anchored" : "new";
 }
 
-void observer_print_values(struct table *table, const json_t *values)
+void observer_print_values(struct observer *observer, struct table *table, const json_t *values)
 {
     static const char *const headers[] = {"ID", "KIND", "AUTHOR", "STATE", "VALUE"};
 
@@ -181,7 +197,7 @@ void observer_print_values(struct table *table, const json_t *values)
         const json_t *value = json_array_get(values, i);
         char *text = observer_text(json_object_get(value, "value"));
         table_add(table, (const char *[]){json_text(value, "id"), json_text(value, "kind"),
-                                          observer_author(value).text, standing_of(value),
+                                          observer_author(observer, value).text, standing_of(value),
                                           json_flag(value, "removed") ? "" : text});
         free(text);
     }
@@ -248,7 +264,7 @@ void observer_print_all(struct observer *observer, const char *member, page_prin
         for (size_t i = 0; say_is_json(invocation) && i < json_array_size(items); i++)
             observer_stream(member, json_array_get(items, i), n + i);
         if (!say_is_json(invocation) && json_array_size(items) > 0)
-            print(&table, items);
+            print(observer, &table, items);
         n += json_array_size(items);
         n_nodes = json_u64(page, "nodes") < n_nodes ? json_u64(page, "nodes") : n_nodes;
         json_decref(page);

@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "services/cli/cluster/key_names.h"
 #include "services/cli/cluster/read_session.h"
 #include "services/libapm2/apm2_observe.h"
 #include "services/cli/output/output_text.h"
@@ -20,6 +21,7 @@ struct observer {
     bool wants_versions;             /* without a session */
     char *after;
     char node[ID_BYTES_MAX + 1];
+    json_t *names; /* of keys; NULL: not read yet */
     struct command_error error;
 };
 
@@ -36,21 +38,18 @@ json_t *observer_read_id(struct observer *observer);
 /* The node's service is of a release that has no stored state. Clears the error. */
 bool observer_meets_release(struct observer *observer);
 /* Prints all pages as they come: as one JSON object with the list `member`, or with `print`. */
-typedef void page_printer(struct table *table, const json_t *items);
+typedef void page_printer(struct observer *observer, struct table *table, const json_t *items);
 void observer_print_all(struct observer *observer, const char *member, page_printer *print);
 
 /* The table is zeroed before the first page. */
-void observer_print_values(struct table *table, const json_t *values);
+void observer_print_values(struct observer *observer, struct table *table, const json_t *values);
 void observer_print_nodes(uint64_t n_nodes);
 /* One item of the list that opens a JSON object, or with NULL the list's end. */
 void observer_stream(const char *member, const json_t *item, uint64_t n_before);
 void observer_print_json(const json_t *json);
 /* One line, without control characters. Free it. */
 char *observer_text(const json_t *value);
-/* A key by its first digits. */
-struct author_text {
-    char text[ID_BYTES_MAX + 1];
-};
-struct author_text observer_author(const json_t *item);
+/* A node's name, or a key's name and first digits. */
+struct key_label observer_author(struct observer *observer, const json_t *item);
 
 #endif

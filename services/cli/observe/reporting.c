@@ -18,20 +18,27 @@
 
 #define PROGRESS_BYTES (256u * MIB)
 
+enum apm_err reporting_open(struct observer *observer, struct read_session *ret_session)
+{
+    struct command_error *error = &observer->error;
+    struct cluster cluster;
+
+    if (cluster_open(observer->invocation, &cluster, error) != APM_OK)
+        return error->err;
+    if (cluster.actor_key[0] == 0)
+        return command_fail(error, APM_ERR_DENIED, "this report needs an actor's signature");
+    return read_session_open(observer->invocation, &cluster, NULL, ret_session, error);
+}
+
 static json_t *send_signed(struct observer *observer, const struct apm2_report *report)
 {
     struct command_error *error = &observer->error;
-    struct read_session session;
+    struct read_session session = {.session = NULL};
     struct apm2_error_detail why;
-    struct cluster cluster;
     json_t *result = NULL;
     char *text = NULL;
 
-    if (cluster_open(observer->invocation, &cluster, error) != APM_OK)
-        return NULL;
-    if (cluster.actor_key[0] == 0) {
-        (void)command_fail(error, APM_ERR_DENIED, "this report needs an actor's signature");
-    } else if (read_session_open(observer->invocation, &cluster, NULL, &session, error) == APM_OK) {
+    if (reporting_open(observer, &session) == APM_OK) {
         if (apm2_observe_report(session.session, report, &text, &why))
             result = json_loads(text, 0, NULL);
         else
@@ -69,6 +76,10 @@ static json_t *send_as_node(struct observer *observer, const struct apm2_report 
     } else {
         (void)command_fail_detail(&observer->error, &why);
     }
+    if (built.subtracts && strncmp(observer->error.message, "op:", 3) == 0)
+        (void)command_fail(&observer->error, APM_ERR_PROGRAM_TOO_OLD,
+                           "this node's version cannot lower a count: upgrade it, and put version "
+                           "5 of the rules in force");
     if (observer->error.err == APM_ERR_TIMED_OUT || observer->error.err == APM_ERR_CLOSED)
         (void)command_fail(&observer->error, APM_ERR_UNDECIDED,
                            "apm2-anti-entropy has not confirmed the report, which may still count");
@@ -102,7 +113,8 @@ int reporting_send(const struct invocation *invocation, const struct apm2_observ
     if (json_u64(result, "late") > 0)
         (void)fprintf(
             stderr,
-            "apm2: %llu earlier writes of this key came too late to count: see apm2 observe late\n",
+            "apm2: %llu earlier writes of this key came too late to count, because they were cut "
+            "off for too long or stamped before a removal: see apm2 observe late\n",
             (unsigned long long)json_u64(result, "late"));
     json_decref(result);
     return observer_close(&observer);

@@ -11,6 +11,10 @@
  * host. Prints the result, and returns the exit code. */
 int reporting_send(const struct invocation *invocation, const struct apm2_observation *item);
 
+/* A session that signs with the actor's key and reaches all nodes. */
+WARN_UNUSED enum apm_err reporting_open(struct observer *observer,
+                                        struct read_session *ret_session);
+
 struct measured_file {
     char sha256[65];
     uint64_t size;

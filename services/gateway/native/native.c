@@ -97,6 +97,7 @@ static const struct route routes[] = {
     POST("observations/put", op_observation_put),
     POST("observations/add", op_observation_add),
     POST("observations/remove", op_observation_remove),
+    POST("observations/cleanup", op_observation_cleanup),
     POST("observations/report", op_observation_report),
     GET("observation", op_observation_get),
     GET("observation/file", op_observation_file),

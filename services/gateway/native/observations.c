@@ -14,7 +14,11 @@ static const struct shape shape_cursor = {
     .kind = SHAPE_TEXT, .min = 1, .max = 2048, .form = &form_word};
 static const struct shape shape_page = {.kind = SHAPE_NUMBER, .min = 1, .max = 1000};
 static const struct shape shape_hold = {.kind = SHAPE_NUMBER, .max = 10000};
-static const struct shape shape_op = ONE_OF("put", "add", "remove");
+static const struct shape shape_op = ONE_OF("put", "add", "remove", "subtract");
+static const struct shape shape_amount = {
+    .kind = SHAPE_NUMBER, .max = SHAPE_NUMBER_MAX, .is_signed = true};
+static const struct shape shape_sum = {.kind = SHAPE_NUMBER};
+static const struct shape shape_age = {.kind = SHAPE_NUMBER, .min = 1, .max = SHAPE_NUMBER_MAX};
 
 #define ID_MEMBER MUST_HAVE("id", shape_object_name, "What was observed.")
 #define KIND_TEXT                                                                                  \
@@ -24,7 +28,11 @@ static const struct shape shape_op = ONE_OF("put", "add", "remove");
 #define INSTANCE_MEMBER MAY_HAVE("instance", shape_id, "Whose running total a counter's value is.")
 #define FILE_MEMBER                                                                                \
     MAY_HAVE("file_base64", shape_base64, "A file. `value` is then an object, or left out.")
-#define AMOUNT_MEMBER MAY_HAVE("amount", shape_number, "What is added. The default is 1.")
+#define AMOUNT_MEMBER                                                                              \
+    MAY_HAVE("amount", shape_amount, "What is added. It may be negative. The default is 1.")
+#define ONLY_KIND MAY_HAVE("kind", shape_id, "Only this kind.")
+#define AFTER_MEMBER MAY_HAVE("after", shape_cursor, "The `next` of the page before.")
+#define NEXT_MEMBER MAY_HAVE("next", shape_text, "There may be more: pass this as `after`.")
 #define NODES_MEMBER MUST_HAVE("nodes", shape_number, "How many nodes the answer rests on.")
 
 /* ---- writes ---- */
@@ -48,18 +56,23 @@ static void report(struct job *job, const json_t *list, const char *usual_op)
         const json_t *item = list != NULL ? json_array_get(list, i) : job->input;
         const json_t *file = json_object_get(item, "file_base64");
         const char *op = text_of(item, "op") != NULL ? text_of(item, "op") : usual_op;
+        const json_t *given = json_object_get(item, "amount");
+        const json_int_t amount = given != NULL ? json_integer_value(given) : 1;
         held[i].json = json_dumps(json_object_get(item, "value"), JSON_COMPACT | JSON_ENCODE_ANY);
         if (file != NULL)
             held[i].file = shape_base64_decode(json_string_value(file), &held[i].file_size);
-        items[i] = (struct apm2_observation){
-            .id = text_of(item, "id"),
-            .kind = text_of(item, "kind"),
-            .json = held[i].json,
-            .amount = json_object_get(item, "amount") != NULL ? json_u64(item, "amount") : 1,
-            .file = held[i].file,
-            .file_size = held[i].file_size};
+        items[i] = (struct apm2_observation){.id = text_of(item, "id"),
+                                             .kind = text_of(item, "kind"),
+                                             .json = held[i].json,
+                                             .amount = (uint64_t)amount,
+                                             .file = held[i].file,
+                                             .file_size = held[i].file_size};
         while (strcmp(shape_op.choices[items[i].op], op) != 0)
             items[i].op++;
+        if (items[i].op == APM2_OBSERVE_ADD && amount < 0) {
+            items[i].op = APM2_OBSERVE_SUBTRACT;
+            items[i].amount = (uint64_t)-amount;
+        }
     }
     const struct apm2_report whole = {.size = sizeof(whole),
                                       .items = items,
@@ -131,6 +144,54 @@ const struct operation op_observation_remove =
 const struct operation op_observation_report =
     WRITE("reportObservations", "Make many writes under one signature", report_input, put);
 
+/* ---- clean-up ---- */
+
+static void clean_page(struct job *job)
+{
+    if ((json_text(job->input, "prefix")[0] != 0) == json_flag(job->input, "all")) {
+        job_refuse(job, APM_ERR_BAD_INPUT,
+                   "give either a prefix that is not empty, or \"all\": true");
+        return;
+    }
+    const char *prefix = job_prefix(job);
+    if (prefix == NULL)
+        return;
+    const struct apm2_cleanup cleanup = {.size = sizeof(cleanup),
+                                         .prefix = prefix,
+                                         .kind = job_text(job, "kind"),
+                                         .older_than_ms = job_number(job, "older_than_ms", 0),
+                                         .all = prefix[0] == 0,
+                                         .dry_run = json_flag(job->input, "dry_run"),
+                                         .after = job_text(job, "after"),
+                                         .timeout_ms = job->timeout_ms};
+    job_await(job, apm2_call_cleanup(job->session, &cleanup, &job->call, &job->why), job_pass_json);
+}
+
+static const struct shape cleanup_input = OBJECT_OF(
+    NULL, MAY_HAVE("prefix", shape_object_prefix, "Only ids that begin with this. Not empty."),
+    MAY_HAVE("all", shape_flag, "In place of a prefix: all ids that the caller may use."),
+    ONLY_KIND, MAY_HAVE("older_than_ms", shape_age, "Only values whose last write is older."),
+    MAY_HAVE("dry_run", shape_flag, "Only list what would be removed."), AFTER_MEMBER);
+static const struct shape shape_removed =
+    OBJECT_OF("RemovedValue", MUST_HAVE("id", shape_text, "What was observed."),
+              MUST_HAVE("kind", shape_text, "Its kind."));
+static const struct shape shape_removed_list = ARRAY_OF(shape_removed, 0, 0);
+static const struct shape cleanup_output =
+    OBJECT_OF("Cleaned", MUST_HAVE("values", shape_removed_list, "What this page has removed."),
+              MUST_HAVE("listed", shape_number, "How many values it has looked at."),
+              MUST_HAVE("undated", shape_number,
+                        "How many stay because nodes of 0.3.0 do not tell their age."),
+              NEXT_MEMBER);
+
+const struct operation op_observation_cleanup = {
+    .id = "cleanUpObservations",
+    .tag = TAG,
+    .summary = "Remove one page of values by prefix and age",
+    .input = &cleanup_input,
+    .output = &cleanup_output,
+    .run = clean_page,
+};
+
 /* ---- reads ---- */
 
 static void pass_found(struct job *job, struct apm2_call *call)
@@ -162,6 +223,8 @@ static void read_as(struct job *job, enum apm2_observe_what what)
         .copies = (uint32_t)job_number(job, "copies", 0),
         .since_ms = job_number(job, "since_ms", 0),
         .wait_ms = job_number(job, "wait_ms", shape_hold.max / 2),
+        .member = job_text(job, "member"),
+        .complete = json_flag(job->input, "complete"),
         .timeout_ms = what == APM2_OBSERVE_PROOF ? 0 : job->timeout_ms};
     job_await(job, apm2_call_observations(job->session, &query, &job->call, &job->why),
               what == APM2_OBSERVE_GET ? pass_found : job_pass_json);
@@ -174,15 +237,13 @@ static void read_as(struct job *job, enum apm2_observe_what what)
         MUST_HAVE("rule", shape_text, "lww, set_union, g_counter, or manual for once:.")
 #define SIDE_MEMBERS                                                                               \
     MAY_HAVE("value", shape_anything, "Of a set its members, and of a counter the sum."),          \
-        MAY_HAVE("author", shape_text, "An actor's key, or a node's name."),                       \
+        MAY_HAVE("author", shape_text,                                                             \
+                 "An actor's key, or a node's name. Empty for a shared sum."),                     \
         MAY_HAVE("time_ms", shape_number, "When the author stamped it.")
-#define ONLY_KIND MAY_HAVE("kind", shape_id, "Only this kind.")
 #define SELECTION_MEMBERS                                                                          \
     MAY_HAVE("prefix", shape_object_prefix, "Only ids that begin with this."),                     \
         MAY_HAVE("id", shape_object_name, "Only this id, in place of a prefix."), ONLY_KIND,       \
         MAY_HAVE("limit", shape_page, "The most items of a page.")
-#define AFTER_MEMBER MAY_HAVE("after", shape_cursor, "The `next` of the page before.")
-#define NEXT_MEMBER MAY_HAVE("next", shape_text, "There may be more: pass this as `after`.")
 
 static const struct shape shape_side =
     OBJECT_OF("ObservedSide", SIDE_MEMBERS,
@@ -190,6 +251,9 @@ static const struct shape shape_side =
 static const struct shape shape_sides = ARRAY_OF(shape_side, 0, 0);
 static const struct shape shape_value = OBJECT_OF(
     "Observation", NAME_MEMBERS, SIDE_MEMBERS,
+    MAY_HAVE("updated_ms", shape_number, "Its last write. Nodes of 0.3.0 do not tell it."),
+    MAY_HAVE("increases", shape_sum, "Of a counter that was lowered: all that was added."),
+    MAY_HAVE("decreases", shape_sum, "Of a counter that was lowered: all that was subtracted."),
     MAY_HAVE("defects", shape_sides, "Of once: the other values that were reported."),
     MAY_HAVE("anchor", shape_number, "The anchor since which it is as shown, or 0."),
     MAY_HAVE("provisional", shape_flag, "Of once: no anchor has made it final yet."),
@@ -201,11 +265,16 @@ static const struct shape shape_conflict =
     OBJECT_OF("Conflict", NAME_MEMBERS, MUST_HAVE("sides", shape_sides, "Oldest first."));
 static const struct shape shape_conflicts = ARRAY_OF(shape_conflict, 0, 0);
 static const struct shape shape_late = OBJECT_OF(
-    "LateWrite", NAME_MEMBERS, SIDE_MEMBERS, MUST_HAVE("op", shape_op, "What it would have done."));
+    "LateWrite", NAME_MEMBERS, SIDE_MEMBERS, MUST_HAVE("op", shape_op, "What it would have done."),
+    MAY_HAVE("reason", shape_text,
+             "horizon: it was cut off for too long. removed: it was stamped before a removal."));
 static const struct shape shape_lates = ARRAY_OF(shape_late, 0, 0);
 
 static const struct shape id_input = OBJECT_OF(NULL, ID_MEMBER, ONLY_KIND, COPIES_MEMBER);
-static const struct shape proof_input = OBJECT_OF(NULL, ID_MEMBER, ONLY_KIND);
+static const struct shape proof_input = OBJECT_OF(
+    NULL, ID_MEMBER, ONLY_KIND,
+    MAY_HAVE("member", shape_text, "Only this member of the set `kind`, as JSON."),
+    MAY_HAVE("complete", shape_flag, "Also prove that the set or counter has no other entries."));
 static const struct shape list_input =
     OBJECT_OF(NULL, SELECTION_MEMBERS, AFTER_MEMBER, COPIES_MEMBER);
 static const struct shape late_input = OBJECT_OF(NULL, SELECTION_MEMBERS, AFTER_MEMBER);

@@ -64,7 +64,8 @@ static json_t *schema_of(const struct writing *writing, const struct shape *shap
 static void set_bounds(json_t *schema, const struct shape *shape, const char *low, const char *high)
 {
     if (shape->min > 0 || shape->kind == SHAPE_NUMBER)
-        set(schema, low, json_integer((json_int_t)shape->min));
+        set(schema, low,
+            json_integer(shape->is_signed ? -(json_int_t)shape->max : (json_int_t)shape->min));
     if (shape->max > 0)
         set(schema, high, json_integer((json_int_t)shape->max));
 }

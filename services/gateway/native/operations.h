@@ -26,7 +26,8 @@ extern const struct operation op_proposal_list;
 /* observations.c */
 extern const struct operation op_observation_put, op_observation_add, op_observation_remove,
     op_observation_report, op_observation_get, op_observation_list, op_observation_watch,
-    op_observation_conflicts, op_observation_late, op_observation_file, op_observation_proof;
+    op_observation_cleanup, op_observation_conflicts, op_observation_late, op_observation_file,
+    op_observation_proof;
 
 /* watches.c, proofs.c */
 extern const struct operation op_watch_lease, op_watch_leases, op_watch_object, op_watch_objects,

@@ -50,11 +50,14 @@ static bool is_within(const struct shape *shape, uint64_t n)
 static bool check_number(struct check *check, const struct shape *shape, const json_t *value,
                          const char *path)
 {
-    if (json_is_integer(value) && json_integer_value(value) >= 0 &&
-        is_within(shape, (uint64_t)json_integer_value(value)))
+    const json_int_t number = json_integer_value(value);
+    const json_int_t least = shape->is_signed ? -(json_int_t)shape->max : (json_int_t)shape->min;
+
+    if (json_is_integer(value) && number >= least &&
+        (number < 0 || is_within(shape, (uint64_t)number)))
         return true;
-    return refuse(check, path, "must be an integer from %llu to %llu",
-                  (unsigned long long)shape->min, (unsigned long long)shape->max);
+    return refuse(check, path, "must be an integer from %lld to %llu", (long long)least,
+                  (unsigned long long)shape->max);
 }
 
 static size_t count_characters(const char *text)

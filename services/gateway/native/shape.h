@@ -37,6 +37,7 @@ struct shape {
     enum shape_kind kind;
     const char *title; /* its name among the OpenAPI file's schemas; NULL: it is written out */
     uint64_t min, max; /* of a number, or of how many characters, items or members; max 0: any */
+    bool is_signed;    /* a number, which may also be as low as -max */
     bool is_nullable;  /* only in answers */
     bool is_confined;  /* a name, which has to begin with the caller's prefix */
     const struct text_form *form;

@@ -253,6 +253,13 @@ uint32_t apm2_observe_remove(struct apm2_session *session, const char *id, const
                       ret_detail);
 }
 
+bool apm2_observe_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,
+                          char **ret_json, struct apm2_error_detail *ret_detail)
+{
+    return finish(call_cleanup(session, cleanup, CALL_BLOCKING, ret_detail), ret_json, NULL,
+                  ret_detail);
+}
+
 bool apm2_observe_read(struct apm2_session *session, const struct apm2_observe_query *query,
                        char **ret_json, struct apm2_error_detail *ret_detail)
 {
@@ -272,11 +279,11 @@ bool apm2_observe_get(struct apm2_session *session, const char *id, const char *
 bool apm2_observe_file(struct apm2_session *session, const struct apm2_observe_query *query,
                        void **ret_bytes, size_t *ret_size, struct apm2_error_detail *ret_detail)
 {
-    struct apm2_observe_query of_file =
-        query->size >= sizeof(*query) ? *query : (struct apm2_observe_query){.size = 0};
+    struct apm2_observe_query of_file;
     struct buf bytes = {.max = APM2_FILE_BYTES_MAX};
     char *text = NULL;
 
+    call_copy_options(query, sizeof(of_file), &of_file);
     of_file.what = APM2_OBSERVE_FILE;
     if (!apm2_observe_read(session, &of_file, &text, ret_detail))
         return false;

@@ -46,6 +46,23 @@ void call_end(struct apm2_call *call, const struct apm2_error_detail *why)
     list_append(&call->task.engine->latches, &call->done.link);
 }
 
+void call_fail(struct apm2_call *call, enum apm_err err, const char *text)
+{
+    struct apm2_error_detail why;
+
+    (void)apm2_fail(&why, err, text);
+    make_printable(why.text);
+    call_end(call, &why);
+}
+
+void call_copy_options(const void *given, size_t size, void *ret_options)
+{
+    const size_t given_size = *(const size_t *)given;
+
+    memset(ret_options, 0, size);
+    memcpy(ret_options, given, given_size < size ? given_size : size);
+}
+
 void calls_end_all(struct apm2_session *session)
 {
     struct apm2_error_detail why;

@@ -59,6 +59,9 @@ bool call_is_late(const struct apm2_call *call, uint64_t now_ms);
 void call_await_request(struct apm2_call *call);
 /* `why` NULL: it has succeeded. */
 void call_end(struct apm2_call *call, const struct apm2_error_detail *why);
+void call_fail(struct apm2_call *call, enum apm_err err, const char *text);
+/* Copies a struct that begins with its size. Members that an older program lacks are zero. */
+void call_copy_options(const void *given, size_t size, void *ret_options);
 /* With the error CLOSED. */
 void calls_end_all(struct apm2_session *session);
 /* For the public functions that start a call. Needs no lock. */
@@ -109,9 +112,10 @@ struct apm2_call *call_check(struct apm2_held *held, uint64_t timeout_ms, enum c
 struct apm2_call *call_release(struct apm2_held **held, uint64_t timeout_ms, enum call_mode mode,
                                struct apm2_error_detail *ret_detail);
 
-/* ---- call_report.c, call_observations.c ---- */
+/* ---- call_report.c, call_observations.c, call_observation_proof.c, call_cleanup.c ---- */
 
 #define OBSERVE_TIMEOUT_MS 30000u
+struct apm2_cleanup;
 struct apm2_report;
 struct apm2_observe_query;
 struct apm2_call *call_report(struct apm2_session *session, const struct apm2_report *report,
@@ -119,5 +123,13 @@ struct apm2_call *call_report(struct apm2_session *session, const struct apm2_re
 struct apm2_call *call_observations(struct apm2_session *session,
                                     const struct apm2_observe_query *query, enum call_mode mode,
                                     struct apm2_error_detail *ret_detail);
+/* What is wrong with a query that has all members, or NULL. Needs no lock. */
+const char *call_observations_flaw(const struct apm2_observe_query *query);
+/* Takes a query without such a flaw. */
+struct apm2_call *call_observation_proof(struct apm2_session *session,
+                                         const struct apm2_observe_query *query,
+                                         enum call_mode mode, struct apm2_error_detail *ret_detail);
+struct apm2_call *call_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,
+                               enum call_mode mode, struct apm2_error_detail *ret_detail);
 
 #endif

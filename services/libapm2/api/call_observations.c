@@ -7,16 +7,14 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/log.h"
-#include "common/platform/proof/observation_proof.h"
+#include "common/platform/proof/proof.h"
 #include "services/libapm2/api/call.h"
 #include "services/libapm2/apm2_observe.h"
-#include "services/libapm2/confirm/proof_fetch.h"
 #include "services/libapm2/observe/canvass.h"
 #include "common/platform/proof/entry_json.h"
 
 #define AGAIN_MS 100u
 #define WAIT_MAX_MS 10000u
-#define PROOF_HOLD_MS 8000u
 #define PIECE_HOLD_MS 4000u
 #define PAGES_OF_ONE_MAX 512u
 
@@ -30,7 +28,6 @@ struct observe_call {
     json_t *result;                    /* so far */
     uint32_t n_pages, n_nodes, source; /* the seat of the last answer */
     struct buf file;                   /* with a maximum: its pieces are being read */
-    struct proof_fetch *anchor;
 };
 
 static void stop(struct apm2_call *call)
@@ -40,16 +37,6 @@ static void stop(struct apm2_call *call)
     canvass_release(&self->canvass);
     json_decref(self->result);
     buf_release(&self->file);
-    proof_fetch_free(&self->anchor);
-}
-
-static void fail(struct apm2_call *call, enum apm_err err, const char *text)
-{
-    struct apm2_error_detail why;
-
-    (void)apm2_fail(&why, err, text);
-    make_printable(why.text);
-    call_end(call, &why);
 }
 
 static void succeed(struct apm2_call *call, json_t *result)
@@ -77,7 +64,7 @@ static void shun(struct apm2_call *call, uint64_t now_ms)
 
     self->canvass.shunned |= seat_bit(self->source);
     if (seats_count(self->canvass.shunned) >= self->canvass.fanout.n_seats)
-        fail(call, APM_ERR_CORRUPT, "no node has sent what matches the recorded hash");
+        call_fail(call, APM_ERR_CORRUPT, "no node has sent what matches the recorded hash");
     else
         ask_again(call, now_ms);
 }
@@ -139,7 +126,8 @@ static void choose_file(struct apm2_call *call, uint64_t now_ms)
         (void)snprintf(text, sizeof(text),
                        "only the file's hash and size are recorded; it is kept at %s",
                        json_text(newest, "location"));
-        fail(call, APM_ERR_NOT_FOUND, newest != NULL ? text : "no file is recorded for this id");
+        call_fail(call, APM_ERR_NOT_FOUND,
+                  newest != NULL ? text : "no file is recorded for this id");
         return;
     }
     newest = json_pack("{s:s, s:I}", "sha256", json_text(newest, "sha256"), "size",
@@ -159,65 +147,6 @@ static void choose_file(struct apm2_call *call, uint64_t now_ms)
     succeed(call, newest);
 }
 
-/* ---- proofs ---- */
-
-static void fetch_anchor(struct apm2_call *call, json_t *answer, uint64_t now_ms)
-{
-    struct observe_call *self = call->state;
-    const struct proof_question question = {
-        .owner = &call->task,
-        .began_ms = now_ms,
-        .claim = {.kind = CLAIM_RECORD,
-                  .space = NAMESPACE_KERNEL,
-                  .seq = json_u64(answer, "seq") & PROOF_NUMBER_MAX}};
-
-    json_decref(self->result);
-    self->result = json_incref(answer);
-    self->anchor = proof_fetch_new(&question, true, OBSERVE_TIMEOUT_MS / 3);
-    task_soon(&call->task);
-}
-
-static bool proves_query(const json_t *report, const json_t *args)
-{
-    static const char *const names[] = {"namespace", "id", "kind"};
-    const json_t *proven = json_object_get(report, "observations");
-
-    for (size_t i = 0; i < json_array_size(proven); i++)
-        for (size_t k = 0; k < N_ELEMENTS(names); k++)
-            if (json_text(args, names[k])[0] != 0 &&
-                strcmp(json_text(args, names[k]), json_text(json_array_get(proven, i), names[k])) !=
-                    0)
-                return false;
-    return json_flag(report, "valid");
-}
-
-static void await_anchor(struct apm2_call *call, uint64_t now_ms)
-{
-    struct observe_call *self = call->state;
-    struct apm2_error_detail why;
-    char *record = NULL;
-    const enum proof_fetch_state state = proof_fetch_step(self->anchor, now_ms, &record);
-
-    if (state == PROOF_FETCH_OPEN)
-        return;
-    if (state == PROOF_FETCH_REFUSED) {
-        proof_fetch_explain(self->anchor, &why);
-        call_end(call, &why);
-        return;
-    }
-    proof_fetch_free(&self->anchor);
-    free(call->json);
-    call->json = observation_proof_text(record, json_object_get(self->result, "entries"));
-    json_t *report = proof_verify(log_text(call->json), call->task.engine->cluster->genesis,
-                                  &(struct proof_demands){NULL, 0});
-    if (proves_query(report, self->canvass.args))
-        call_end(call, NULL);
-    else
-        shun(call, now_ms);
-    json_decref(report);
-    free(record);
-}
-
 /* ---- answers ---- */
 
 static void take_page_of_one(struct apm2_call *call, const json_t *answer, uint64_t now_ms)
@@ -228,8 +157,8 @@ static void take_page_of_one(struct apm2_call *call, const json_t *answer, uint6
         self->result = json_pack("{s:[]}", "values");
     values_json_extend(json_object_get(self->result, "values"), json_object_get(answer, "values"));
     if (++self->n_pages > PAGES_OF_ONE_MAX) {
-        fail(call, APM_ERR_TOO_LARGE,
-             "the values have more than 64 MiB: read them as a list, page by page");
+        call_fail(call, APM_ERR_TOO_LARGE,
+                  "the values have more than 64 MiB: read them as a list, page by page");
     } else if (json_text(answer, "next")[0] != 0) {
         json_object_set(self->canvass.args, "after", json_object_get(answer, "next"));
         ask_again(call, now_ms);
@@ -255,9 +184,7 @@ static void take(struct apm2_call *call, uint32_t n_nodes, uint64_t now_ms)
     if (self->what == APM2_OBSERVE_WATCH)
         json_object_set_new(answer, "cursor",
                             json_sprintf("%s:%s", node, json_text(answer, "cursor")));
-    if (self->what == APM2_OBSERVE_PROOF)
-        fetch_anchor(call, answer, now_ms);
-    else if (self->what == APM2_OBSERVE_GET || self->what == APM2_OBSERVE_FILE)
+    if (self->what == APM2_OBSERVE_GET || self->what == APM2_OBSERVE_FILE)
         take_page_of_one(call, answer, now_ms);
     else
         succeed(call, answer);
@@ -286,9 +213,7 @@ static void explain_read(struct apm2_call *call, struct apm2_error_detail *ret_d
 {
     const struct observe_call *self = call->state;
 
-    if (self->anchor != NULL)
-        proof_fetch_explain(self->anchor, ret_detail);
-    else if (self->has_differed)
+    if (self->has_differed)
         seats_fail(
             engine_seats(call->task.engine), APM_ERR_NOT_CURRENT,
             "too few nodes gave the same answer: the values keep changing, or nodes are cut off",
@@ -307,10 +232,6 @@ static void step(struct apm2_call *call, uint64_t now_ms)
     const uint32_t n_required = is_compared ? self->copies : 1;
     struct apm2_error_detail why;
 
-    if (self->anchor != NULL) {
-        await_anchor(call, now_ms);
-        return;
-    }
     if (now_ms < self->resume_ms) {
         task_at(&call->task, self->resume_ms);
         return;
@@ -318,7 +239,7 @@ static void step(struct apm2_call *call, uint64_t now_ms)
     canvass_collect(canvass, now_ms);
     const uint32_t n_wanted = n_required > 0 ? n_required : canvass->fanout.n_needed;
     if (n_required > canvass->fanout.n_seats) {
-        fail(call, APM_ERR_BAD_INPUT, "copies: fewer nodes than that are asked");
+        call_fail(call, APM_ERR_BAD_INPUT, "copies: fewer nodes than that are asked");
         return;
     }
     if (!canvass_gather(canvass, n_wanted, now_ms) && !call_is_late(call, now_ms))
@@ -341,10 +262,13 @@ static void step(struct apm2_call *call, uint64_t now_ms)
         take(call, n_agreed, now_ms);
 }
 
-static const char *find_flaw(const struct apm2_observe_query *query)
+const char *call_observations_flaw(const struct apm2_observe_query *query)
 {
-    if (query->size < sizeof(*query) || query->what > APM2_OBSERVE_PROOF)
+    if (query->size < offsetof(struct apm2_observe_query, member) ||
+        query->what > APM2_OBSERVE_PROOF)
         return "size: set it to sizeof(struct apm2_observe_query), and `what` to one of its values";
+    if (query->what != APM2_OBSERVE_PROOF && (query->member != NULL || query->complete))
+        return "member and complete: are only for proofs";
     const bool needs_id = query->what == APM2_OBSERVE_GET || query->what >= APM2_OBSERVE_FILE;
     if (query->id != NULL ? query->id[0] == 0 || !feed_id_is_valid(log_text(query->id)) : needs_id)
         return "id: must be 1 to 512 printable ASCII characters, without spaces";
@@ -360,7 +284,7 @@ static const char *find_flaw(const struct apm2_observe_query *query)
                : "after: is not from an earlier answer";
 }
 
-struct apm2_call *call_observations(struct apm2_session *session,
+static struct apm2_call *begin_read(struct apm2_session *session,
                                     const struct apm2_observe_query *query, enum call_mode mode,
                                     struct apm2_error_detail *ret_detail)
 {
@@ -368,12 +292,9 @@ struct apm2_call *call_observations(struct apm2_session *session,
                                           .step = step,
                                           .explain = explain_read,
                                           .stop = stop};
-    static const char *const ops[] = {"list", "list", "watch", "conflicts",
-                                      "late", "list", "proof"};
-    const char *flaw = find_flaw(query);
+    static const char *const ops[] = {"list", "list", "watch", "conflicts", "late", "list"};
 
-    if (flaw != NULL ? !apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw)
-                     : !session_enter(session, ret_detail))
+    if (!session_enter(session, ret_detail))
         return NULL;
     const bool is_watch = query->what == APM2_OBSERVE_WATCH;
     const uint64_t wait_ms = is_watch ? earlier_ms(query->wait_ms, WAIT_MAX_MS) : 0;
@@ -385,7 +306,7 @@ struct apm2_call *call_observations(struct apm2_session *session,
     call->has_default_timeout = query->timeout_ms == 0;
     self->what = query->what;
     self->copies = query->copies;
-    self->canvass.hold_ms = query->what == APM2_OBSERVE_PROOF ? PROOF_HOLD_MS : wait_ms;
+    self->canvass.hold_ms = wait_ms;
     self->canvass.args = json_pack(
         "{s:s, s:s, s:s*, s:s*, s:s*, s:s*, s:I, s:I, s:I}", "op", ops[query->what], "namespace",
         query->space != NULL ? query->space : session->space, "id", query->id, "prefix",
@@ -398,6 +319,22 @@ struct apm2_call *call_observations(struct apm2_session *session,
     canvass_begin(&self->canvass, &call->task);
     engine_unlock(session->engine);
     return call;
+}
+
+struct apm2_call *call_observations(struct apm2_session *session,
+                                    const struct apm2_observe_query *query, enum call_mode mode,
+                                    struct apm2_error_detail *ret_detail)
+{
+    struct apm2_observe_query whole;
+
+    call_copy_options(query, sizeof(whole), &whole);
+    const char *flaw = call_observations_flaw(&whole);
+    if (flaw != NULL) {
+        (void)apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw);
+        return NULL;
+    }
+    return (whole.what == APM2_OBSERVE_PROOF ? call_observation_proof
+                                             : begin_read)(session, &whole, mode, ret_detail);
 }
 
 bool apm2_call_observations(struct apm2_session *session, const struct apm2_observe_query *query,

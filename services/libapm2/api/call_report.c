@@ -34,12 +34,12 @@ struct apm2_call *call_report(struct apm2_session *session, const struct apm2_re
                                           .step = step,
                                           .explain = explain_report,
                                           .stop = stop};
-    struct apm2_report whole = {.size = 0}; /* an older program's struct is shorter */
+    struct apm2_report whole;
     struct apm2_call *call = NULL;
     struct built_report built;
     struct delivery delivery;
 
-    memcpy(&whole, report, report->size < sizeof(whole) ? report->size : sizeof(whole));
+    call_copy_options(report, sizeof(whole), &whole);
     if (!report_build(&whole, &built, ret_detail) || !session_enter(session, ret_detail)) {
         buf_release(&built.items);
         return NULL;

@@ -65,12 +65,13 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
         canvass->hold_ms, NULL};
 }
 
-/* Values may be dense, so this allows more than answer_read. */
+/* This allows more than answer_read: a full page may end with a value and a defect that each
+ * consist of 65,000 empty objects. */
 static json_t *read_answer(const char *text)
 {
     struct error_detail detail;
 
-    return json_check_cost(log_text(text), 64u * MIB, &detail) == APM_OK
+    return json_check_cost(log_text(text), 96u * MIB, &detail) == APM_OK
                ? json_loads(text, JSON_ALLOW_NUL, NULL)
                : NULL;
 }

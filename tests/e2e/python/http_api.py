@@ -22,6 +22,28 @@ def verify(proof, *options):
 
 
 class Observations(Case):
+    def test_a_count_goes_down_and_has_a_complete_proof(self):
+        name = {"id": self.name, "kind": "counter:stock"}
+        self.one.post("observations/add", **name, amount=-5, copies=4)
+        self.one.post("observations/put", id=self.name, kind="set:s", value="a", copies=4)
+        self.assertEqual(self.two.get("observation", **name)["values"][0]["decreases"], 5)
+        proof = self.one.get("proofs/observation", **name, complete="true")
+        self.assertEqual(verify(proof)["total"], -5)
+        proof = self.one.get("proofs/observation", id=self.name, kind="set:s", member='"a"')
+        self.assertEqual(verify(proof)["observations"][0]["value"], "a")
+
+    def test_a_clean_up_stays_within_the_callers_prefix(self):
+        sweeper = self.caller("sweeper", "--prefix", "swept/", "--right", "observe/*")
+        for name in "swept/1", "unswept":
+            self.one.post("observations/put", id=name, kind="N", value="\x7f" * 9, copies=4)
+        for empty in {}, {"prefix": ""}:
+            self.refused(400, "BAD_INPUT", sweeper.post, "observations/cleanup", **empty)
+        young = sweeper.post("observations/cleanup", prefix="swept/", older_than_ms=FOREVER_MS)
+        self.assertEqual(young, {"values": [], "listed": 1, "undated": 0})
+        removed = sweeper.post("observations/cleanup", all=True)["values"]
+        self.assertEqual(removed, [{"id": "swept/1", "kind": "N"}])
+        self.until(lambda: not sweeper.get("observations")["values"], "the removal")
+
     def test_an_addition_counts_once_through_any_gateway(self):
         name = {"id": self.name, "kind": "counter:rows"}
         for client in self.one, self.two:

@@ -30,7 +30,7 @@ def configure(line):
         exchange("restart", path.parent.name)
 
 
-class Observations(unittest.TestCase):
+class Case(unittest.TestCase):
     def connect(self, key=os.environ["APM2_KEY"]):
         return self.enterContext(apm2.connect("genesis.json", key)).observations
 
@@ -45,6 +45,8 @@ class Observations(unittest.TestCase):
             call(*args, **keywords)
         self.assertEqual(caught.exception.name, name, caught.exception)
 
+
+class Observations(Case):
     def test_a_worker_stays_within_its_rights_and_quota(self):
         seen, log = self.connect("worker.pem"), os.urandom(900_000)
         seen.put("jobs/ann@example.org", "Load", 0.1, copies=4)

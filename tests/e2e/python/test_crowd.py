@@ -33,8 +33,8 @@ class Crowd(Case):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.genesis = shutil.copy(CLUSTER / "genesis.json", self.home)
 
-    def set_limit(self, limit):
-        for number, pid in enumerate(PIDS[:3], 1):
+    def set_limit(self, limit, n_nodes=3):
+        for number, pid in enumerate(PIDS[:n_nodes], 1):
             node = CLUSTER / f"n{number}"
             log = node / "log/consensus.log"
             n = log.read_text().count("event=reloaded")
@@ -123,6 +123,16 @@ class Crowd(Case):
                     self.assertNotEqual(keeper["id"], grant["lease_id"])
         issue = ("lease", "issue", self.name, "--holder", "new", "--ttl", "1h", "--timeout", "3s")
         self.assertIn("client_connections_max", self.remote_error(*issue))
+
+    def test_full_nodes_make_a_report_wait(self):
+        self.fill_nodes()
+        self.set_limit(512, n_nodes=1)
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            seen = self.client("reporter").observations
+            writing = pool.submit(seen.put, self.name, "N", 1, timeout=120)
+            self.assertFalse(concurrent.futures.wait([writing], 8).done, "one copy was enough")
+            self.set_limit(512)
+            self.assertGreaterEqual(writing.result().nodes, 2)
 
     def test_full_nodes_say_so_and_recover(self):
         def says_full():

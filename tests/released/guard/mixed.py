@@ -249,7 +249,7 @@ def check_release(report, fixture):
             use_old_programs(report, f"{name} under rules {rules}", old, cluster)
             if fixture.is_of_0_2:
                 with report.check(f"{name} under rules {rules}: the old verifiers"):
-                    verify_proofs(cluster, release, fixture)
+                    verify_proofs(cluster, release, fixture, rules)
         with report.check(f"{name}: the ledger verifies on every node"):
             height = cluster.wait_for_agreement(cluster.nodes)
             for node in cluster.nodes:

@@ -58,7 +58,23 @@ def expect_epoch(cluster, number):
     expect(epoch == number, f"the cluster is in epoch {epoch}")
 
 
-def verify_proofs(cluster, release, fixture):
+def observe_for_proofs(cluster, other_key, rules):
+    """A set of several pages, a shared sum, a running total, and under rules 5 a decrease."""
+    cluster.run("capability", "grant", f"add{rules}", "--right=observe/*", "--grantee", other_key)
+    own = "--id=audited", "--copies=4", "--key", cluster.operator
+    for i in range(20):
+        cluster.run("observe", "put", f'"{i:50000}"', "--kind=set:s", *own)
+    cluster.run("observe", "add", "--kind=counter:n", *own[:-1], other_key)
+    cluster.run("observe", "add", "--kind=counter:n", *own)
+    cluster.run("observe", "put", "7", "--kind=counter:n", "--instance=w", *own)
+    lower = "observe", "add", "-400", "--kind=counter:n", *own
+    complete = "proof", "get", "--observation=audited", "--kind=counter:n", "--complete"
+    for words in lower, complete:
+        said = cluster.run(*words, code=0 if rules >= 5 else 1).stderr
+        expect(rules >= 5 or "version 5 of the rules" in said, said)
+
+
+def verify_proofs(cluster, release, fixture, rules=5):
     """Today's command gets the proofs, and both verifiers of the release accept them."""
     work = cluster.work
     folder = Path(tempfile.mkdtemp(dir=work.dir))
@@ -75,6 +91,8 @@ def verify_proofs(cluster, release, fixture):
     ]
     if fixture.is_of_0_3:
         claims.append(["--object", "audited/1"])
+        observe_for_proofs(cluster, approver, rules)
+        claims.append(["--observation", "audited"])
     for claim in claims:
         cluster.run("proof", "get", *claim, "--output", proof)
         for verifier in ([release.apm2, "proof", "verify"], [sys.executable, "-m", "apm2_proof"]):

@@ -22,7 +22,7 @@ import typing as _typing
 from ._blocking import Election, Lease, Session, Watch, connect, lease
 from ._errors import Error
 from ._objects import Object, ObjectList
-from ._observations import Observation, Reported
+from ._observations import Cleaned, Observation, Reported
 from ._values import Duration as Duration
 
 if _typing.TYPE_CHECKING:
@@ -44,6 +44,7 @@ __all__ = [
     "ObjectList",
     "Observation",
     "Reported",
+    "Cleaned",
     "Session",
     "Watch",
     "connect",

@@ -111,6 +111,22 @@ class ObserveQuery(Structure):
         ("wait_ms", c_uint64),
         ("space", c_char_p),
         ("timeout_ms", c_uint64),
+        ("member", c_char_p),
+        ("complete", c_bool),
+    ]
+
+
+class Cleanup(Structure):
+    _fields_ = [
+        ("size", c_size_t),
+        ("prefix", c_char_p),
+        ("kind", c_char_p),
+        ("older_than_ms", c_uint64),
+        ("all", c_bool),
+        ("dry_run", c_bool),
+        ("after", c_char_p),
+        ("space", c_char_p),
+        ("timeout_ms", c_uint64),
     ]
 
 
@@ -236,6 +252,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_call_proof": (c_bool, [c_void_p, POINTER(ProofOptions), *_RESULTS]),
     "apm2_call_report": (c_bool, [c_void_p, POINTER(Report), *_RESULTS]),
     "apm2_call_observations": (c_bool, [c_void_p, POINTER(ObserveQuery), *_RESULTS]),
+    "apm2_call_cleanup": (c_bool, [c_void_p, POINTER(Cleanup), *_RESULTS]),
     "apm2_call_change": (c_bool, [c_void_p, POINTER(Transaction), *_RESULTS]),
     "apm2_call_step": (c_bool, [c_void_p, POINTER(Step), *_RESULTS]),
     "apm2_call_approval": (c_bool, [c_void_p, POINTER(ApprovalTask), *_RESULTS]),

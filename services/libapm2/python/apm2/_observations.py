@@ -16,7 +16,7 @@ from . import _values
 from ._base import BaseSession
 from ._errors import Error
 from ._handles import Call
-from ._library import ObserveQuery, Report, ReportItem, library
+from ._library import Cleanup, ObserveQuery, Report, ReportItem, library
 from ._objects import Request
 from ._values import Duration
 
@@ -53,6 +53,7 @@ class Observation:
     """How many nodes gave this answer."""
     value: Any = None
     author: str | None = None
+    """A key or a node. It is empty for a sum that several keys share."""
     time_ms: int = 0
     anchor: int = 0
     """The anchor since which it is as shown, or 0."""
@@ -63,6 +64,25 @@ class Observation:
     """In a list or a watch: these are only some members of a large set."""
     removed: bool = False
     """In a watch: it has no value any more."""
+    updated_ms: int | None = None
+    """Its last write, while `time_ms` of a set or a counter is the first. None from 0.3.0 nodes."""
+    increases: int | None = None
+    decreases: int | None = None
+    """Of a counter that was ever lowered: `value` is `increases` minus `decreases`."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Cleaned:
+    """What a clean-up has done so far, or in a dry run would have done."""
+
+    removed: int = 0
+    listed: int = 0
+    undated: int = 0
+    """Values that stay because nodes of 0.3.0 do not tell their last write."""
+    page: tuple[tuple[str, str], ...] = ()
+    """The id and kind of each value that the last page has removed."""
+    next: str | None = None
+    """Pass it as `after` to continue from here. None at the end."""
 
 
 _FIELDS = {field.name for field in dataclasses.fields(Observation)} - {"nodes"}
@@ -108,7 +128,10 @@ def _json(call: Call) -> Json:
 def _reported(call: Call) -> Reported:
     result = _json(call)
     if result["late"] > 0:
-        text = "earlier writes of this key came too late to count: see observations.late()"
+        text = (
+            "earlier writes of this key came too late to count, because they were cut off for too "
+            "long or stamped before a removal: see observations.late()"
+        )
         warnings.warn(text, RuntimeWarning, stacklevel=4)
     return Reported(result["nodes"], result["time_ms"], result["late"])
 
@@ -158,6 +181,32 @@ class Pages(Generic[_T]):
         self.query.after = str(page.get("cursor", page.get("next", ""))).encode()
         self.is_done = not self.query.after
         return self.items_of(page)
+
+
+@dataclasses.dataclass
+class Cleaning:
+    """A clean-up that goes on from page to page."""
+
+    options: Cleanup
+    progress: Callable[[Cleaned], object] | None
+    done: Cleaned = Cleaned()
+
+    def request(self) -> Request[Cleaned]:
+        return Request(library.apm2_call_cleanup, self.options, self._read)
+
+    def _read(self, call: Call) -> Cleaned:
+        page = _json(call)
+        self.done = Cleaned(
+            removed=self.done.removed + len(page["values"]),
+            listed=self.done.listed + page["listed"],
+            undated=self.done.undated + page["undated"],
+            page=tuple((value["id"], value["kind"]) for value in page["values"]),
+            next=page.get("next"),
+        )
+        self.options.after = _values.optional_text(self.done.next, "after")
+        if self.progress is not None:
+            self.progress(self.done)
+        return self.done
 
 
 class Requests:
@@ -245,6 +294,38 @@ class Requests:
         item = {"op": "remove", "id": id, "kind": kind, "value": member}
         return self.report([item], copies=copies, namespace=namespace, timeout=timeout)
 
+    def cleanup(
+        self,
+        prefix: str = "",
+        *,
+        all: bool = False,
+        kind: str | None = None,
+        older_than: Duration | None = None,
+        dry_run: bool = False,
+        progress: Callable[[Cleaned], object] | None = None,
+        after: str | None = None,
+        namespace: str | None = None,
+        timeout: Duration | None = 180,
+    ) -> Cleaning:
+        """Removes the values whose ids begin with `prefix`, or `all` of the namespace, unless they
+        were written within `older_than`. It calls `progress` after each page, and `timeout` is for
+        each request. After an error, it is safe to repeat."""
+        age_ms = 0 if older_than is None else _values.milliseconds(older_than, "older_than")
+        if older_than is not None and age_ms == 0:
+            raise Error("BAD_INPUT", "older_than has to be positive; leave it out for any age")
+        options = Cleanup(
+            size=ctypes.sizeof(Cleanup),
+            prefix=_values.text(prefix, "the prefix"),
+            kind=_values.optional_text(kind, "the kind"),
+            older_than_ms=age_ms,
+            all=all,
+            dry_run=dry_run,
+            after=_values.optional_text(after, "after"),
+            space=self._space(namespace),
+            timeout_ms=_values.timeout_ms(timeout),
+        )
+        return Cleaning(options, progress)
+
     def _space(self, namespace: str | None) -> bytes:
         return _values.text(self._session._namespace(namespace), "namespace")
 
@@ -303,11 +384,16 @@ class Requests:
         id: str,
         kind: str | None = None,
         *,
+        member: Any = _NOTHING,
+        complete: bool = False,
         namespace: str | None = None,
         timeout: Duration | None = 30,
     ) -> Request[str]:
-        """The text of a proof of the id's anchored values."""
-        query = self._query(_PROOF, namespace, timeout, 0, id=id, kind=kind)
+        """The text of a proof of the id's anchored values, or of one `member` of a set. With
+        `complete`, it also proves that the set or counter `kind` has no other entries."""
+        text = None if member is _NOTHING else json.dumps(member)
+        query = self._query(_PROOF, namespace, timeout, 0, id=id, kind=kind, member=text)
+        query.complete = complete
         return Request(library.apm2_call_observations, query, Call.text)
 
     def list(
@@ -417,12 +503,39 @@ def _iterated_async(
     return method
 
 
+def _to_the_end(
+    make: Callable[Concatenate[Requests, _P], Cleaning],
+) -> Callable[Concatenate[_Base, _P], Cleaned]:
+    @functools.wraps(make)
+    def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> Cleaned:
+        cleaning = make(self._requests, *args, **keywords)
+        while self._run(cleaning.request()).next is not None:
+            pass
+        return cleaning.done
+
+    return method
+
+
+def _to_the_end_async(
+    make: Callable[Concatenate[Requests, _P], Cleaning],
+) -> Callable[Concatenate[_Base, _P], Coroutine[Any, Any, Cleaned]]:
+    @functools.wraps(make)
+    async def method(self: _Base, /, *args: _P.args, **keywords: _P.kwargs) -> Cleaned:
+        cleaning = make(self._requests, *args, **keywords)
+        while (await self._await(cleaning.request())).next is not None:
+            pass
+        return cleaning.done
+
+    return method
+
+
 class Observations(_Base):
     """`session.observations`. Each result says how many nodes it rests on."""
 
     put = _blocking(Requests.put)
     add = _blocking(Requests.add)
     remove = _blocking(Requests.remove)
+    cleanup = _to_the_end(Requests.cleanup)
     report = _blocking(Requests.report)
     get = _blocking(Requests.get)
     file = _blocking(Requests.file)
@@ -439,6 +552,7 @@ class AsyncObservations(_Base):
     put = _awaitable(Requests.put)
     add = _awaitable(Requests.add)
     remove = _awaitable(Requests.remove)
+    cleanup = _to_the_end_async(Requests.cleanup)
     report = _awaitable(Requests.report)
     get = _awaitable(Requests.get)
     file = _awaitable(Requests.file)

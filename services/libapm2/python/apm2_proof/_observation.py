@@ -2,6 +2,7 @@
 
 import base64
 import math
+import re
 import struct
 from typing import Any
 
@@ -10,13 +11,17 @@ from ._document import Object, _blob, _check, _number
 from ._sentence import _time
 from ._verdicts import NotValid, require
 
-FORMAT = "apm2-observation-proof/1"
+_COMPLETE = "apm2-observation-proof/2"
+FORMATS = ("apm2-observation-proof/1", _COMPLETE)
 
 _BUCKETS = 1024
 _ADDITION = 1
+_INT64_MAX = 2**63 - 1
+_TIME_MAX_MS = 253402300799999
 _BLOBS = {"key": 768, "entry": 2**20, "path": 2048, "bucket_path": 2048}
 _RULES = {"set": "set_union", "counter": "g_counter", "once": "manual"}
 _NUMBERS = {0xCB: ">d", 0xD0: ">b", 0xD1: ">h", 0xD2: ">i", 0xD3: ">q"}
+_SHORTER_FROM = {0xD0: -32, 0xD1: -(2**7), 0xD2: -(2**15), 0xD3: -(2**31)}
 
 
 def _climb(node: bytes, index: int, leaves: int, path: bytes) -> bytes:
@@ -40,7 +45,7 @@ def _scalar(reader: Reader) -> Any:
     if tag not in _NUMBERS:
         raise Unreadable
     (number,) = struct.unpack(_NUMBERS[tag], reader._take(struct.calcsize(_NUMBERS[tag])))
-    if not math.isfinite(number):
+    if not math.isfinite(number) or number >= _SHORTER_FROM.get(tag, math.inf):
         raise Unreadable
     return number
 
@@ -50,7 +55,10 @@ def _value(reader: Reader, depth: int) -> Any:
         raise Unreadable
     if reader.is_at("map"):
         size = reader.number("map")
-        return {reader.text().decode(): _value(reader, depth - 1) for _ in range(size)}
+        members = {reader.text().decode(): _value(reader, depth - 1) for _ in range(size)}
+        if any("\0" in name for name in members):
+            raise Unreadable
+        return members
     if reader.is_at("array"):
         return [_value(reader, depth - 1) for _ in range(reader.number("array"))]
     if reader.is_at("str"):
@@ -59,7 +67,11 @@ def _value(reader: Reader, depth: int) -> Any:
         return "hex:" + reader.binary().hex()
     if reader.is_at("bool"):
         return reader.number("bool") == 1
-    return reader.number() if reader.is_at("uint") else _scalar(reader)
+    if not reader.is_at("uint"):
+        return _scalar(reader)
+    if (number := reader.number()) > _INT64_MAX:
+        raise Unreadable
+    return number
 
 
 def _payload(data: bytes) -> Any:
@@ -79,13 +91,22 @@ def _rule(kind: str) -> str:
     return _RULES.get(family, "lww") if name else "lww"
 
 
+def _slot(rule: str, entry: Object) -> bytes:
+    if rule == "set_union":
+        return digest(entry["value"])
+    if entry["actor"]:
+        return hashed("apm2/instance/1", entry["actor"], entry["instance"])
+    return digest(entry["carrier"])
+
+
 def _observation(key: bytes, entry: Object) -> Object:
     """Other keys than the one that an entry competes for hold values that have lost."""
     names = {name: entry[name].decode() for name in ("namespace", "kind", "id")}
     rule = _rule(names["kind"])
     start = b"v%s\0%s\0%s\0" % (entry["namespace"], entry["id"], entry["kind"])
     has_slot = rule in ("set_union", "g_counter") and entry["op"] != _ADDITION
-    require(key[:-32] == start + b"\2" if has_slot else key == start + b"\1", "OTHER_CONTENT")
+    require(key == start + (b"\2" + _slot(rule, entry) if has_slot else b"\1"), "OTHER_CONTENT")
+    require(entry["total"] <= _INT64_MAX, "OTHER_CONTENT")
     return names | {
         "rule": rule,
         "value": entry["total"] if entry["op"] == _ADDITION else _payload(entry["value"]),
@@ -94,40 +115,77 @@ def _observation(key: bytes, entry: Object) -> Object:
     }
 
 
-def _proven(entries: Any, state: str) -> list[Object]:
+def _opened(one: Any, state: str, last: bytes) -> tuple[bytes, Object]:
+    """The key and the record of an entry whose paths lead to `state`."""
     members = {name: _blob(limit) for name, limit in _BLOBS.items()}
-    require(isinstance(entries, list) and len(entries) > 0, "MALFORMED")
-    proven, last = [], b""
-    for one in entries:
-        _check(one, "an entry", members | {"index": _number(), "leaves": _number()})
-        key, entry, path, bucket_path = (base64.b64decode(one[name]) for name in _BLOBS)
-        require(key > last, "MALFORMED")
-        last = key
-        leaf = hashed("apm2/state-entry/1", len(key).to_bytes(2, "big"), key, entry)
-        bucket = (int.from_bytes(digest(key)[:8], "big") >> 2) % _BUCKETS
-        root = _climb(leaf, one["index"], one["leaves"], path)
-        require(_climb(root, bucket, _BUCKETS, bucket_path).hex() == state, "NOT_INCLUDED")
-        try:
-            proven.append(_observation(key, record("entry", entry)))
-        except Unreadable:
-            raise NotValid("OTHER_CONTENT") from None
+    _check(one, "an entry", members | {"index": _number(), "leaves": _number()})
+    key, entry, path, bucket_path = (base64.b64decode(one[name]) for name in _BLOBS)
+    if key <= last:
+        raise NotValid("MALFORMED", "an entry is repeated or out of order")
+    leaf = hashed("apm2/state-entry/1", len(key).to_bytes(2, "big"), key, entry)
+    bucket = (int.from_bytes(digest(key)[:8], "big") >> 2) % _BUCKETS
+    root = _climb(leaf, one["index"], one["leaves"], path)
+    require(_climb(root, bucket, _BUCKETS, bucket_path).hex() == state, "NOT_INCLUDED")
+    try:
+        return key, record("entry", entry)
+    except Unreadable:
+        raise NotValid("OTHER_CONTENT") from None
+
+
+def _proven(file: Object, state: str) -> list[Object]:
+    """The keys rise and share the prefix, so the right number of entries can only be all."""
+    prefix, n_expected = b"", len(file["entries"])
+    if file["format"] == _COMPLETE:
+        key, size = _opened(file.get("size"), state, b"")
+        require(re.fullmatch(rb"n([^\0]*\0){3}", key) is not None, "OTHER_CONTENT")
+        prefix, n_expected = b"v" + key[1:], size["count"]
+    proven, key = [], b""
+    for one in file["entries"]:
+        key, entry = _opened(one, state, key)
+        proven.append(_observation(key, entry))
+        require(key.startswith(prefix), "INCOMPLETE")
+    require(len(proven) == n_expected, "INCOMPLETE")
     return proven
 
 
-def report(file: Object, of_anchor: Object) -> Object:
-    """`of_anchor` is the report about the file's member "anchor"."""
-    require(len(file) == 3, "MALFORMED")
+def _whole(proven: list[Object]) -> tuple[str, Object]:
+    """What a complete proof shows, in words and as members of the report."""
+    if proven[0]["rule"] != "g_counter":
+        plural = "" if len(proven) == 1 else "s"
+        return f" had exactly {len(proven)} member{plural} at", {"members": len(proven)}
+    amounts = [one["value"] for one in proven if type(one["value"]) is int]
+    up = min(sum(amount for amount in amounts if amount > 0), _INT64_MAX)
+    down = min(sum(-amount for amount in amounts if amount < 0), _INT64_MAX)
+    facts = {"total": up - down, "increases": up, "decreases": down}
+    return f" had the total {up - down} at", facts
+
+
+def _anchor(of_anchor: Object) -> Object:
     event = of_anchor.pop("content", {}).get("events", [{}])[0]
     claim = of_anchor.get("record", {})
     found = (event.get("type"), claim.get("outcome"), claim.get("position"))
     require(found == ("ObservationsAnchored", "APPLIED", 0), "OTHER_CONTENT")
-    anchor = event["payload"]
-    proven = _proven(file.get("entries"), anchor["state"])
+    anchor: Object = event.get("payload", {})
+    require("state" in anchor and anchor["time_ms"] <= _TIME_MAX_MS, "OTHER_CONTENT")
+    return anchor
+
+
+def report(file: Object, of_anchor: Object) -> Object:
+    """`of_anchor` is the report about the file's member "anchor"."""
+    is_whole, entries = file["format"] == _COMPLETE, file.get("entries")
+    require(len(file) == (4 if is_whole else 3), "MALFORMED")
+    require(isinstance(entries, list) and len(entries) > 0, "MALFORMED")
+    anchor = _anchor(of_anchor)
+    proven = _proven(file, anchor["state"])
     more = f", with {len(proven) - 1} more," if len(proven) > 1 else ""
+    words, facts = _whole(proven) if is_whole else (f"{more} was observed by", {})
     sentence = (
         f"valid: {proven[0]['kind']} of {proven[0]['id']} in namespace {proven[0]['namespace']}"
-        f"{more} was observed by anchor {anchor['number']} of {_time(anchor['time_ms'])}, "
+        f"{words} anchor {anchor['number']} of {_time(anchor['time_ms'])}, "
         f"say the validators of epoch {of_anchor['epoch']}; --json shows the values"
     )
+    if any(one["rule"] in ("set_union", "g_counter") for one in proven):
+        facts["complete"] = is_whole
+        sentence += "" if is_whole else ", which may be only a part of the set or the total"
     when = {"number": anchor["number"], "time_ms": anchor["time_ms"]}
-    return of_anchor | {"sentence": sentence, "anchor": when, "observations": proven}
+    return of_anchor | facts | {"sentence": sentence, "anchor": when, "observations": proven}

@@ -13,6 +13,7 @@ CAUSES = {
     "OTHER_CONTENT": "its content is missing, or is not that of its claim",
     "WRONG_NONCE": "it was not made for this nonce",
     "EPOCH_TOO_OLD": "its epoch is older than required",
+    "INCOMPLETE": "it does not have exactly the entries of the set or counter",
 }
 
 

@@ -45,7 +45,7 @@ def verify(
     if not isinstance(proof, bytes | str) or not isinstance(genesis, Genesis):
         raise TypeError("verify() takes the text of a proof, and a Genesis; see Genesis.read()")
     file = _document.parse(proof)
-    if isinstance(file, dict) and file.get("format") == _observation.FORMAT:
+    if isinstance(file, dict) and file.get("format") in _observation.FORMATS:
         return _observation.report(file, _verify(file.get("anchor"), genesis, nonce, min_epoch))
     return _verify(file, genesis, nonce, min_epoch)
 

@@ -1,0 +1,254 @@
+/*
+ * Calls that list one page of observations, and remove those of them that match. The removals are
+ * stamped no later than the listing, so that they spare what is written after it.
+ */
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "services/libapm2/api/call.h"
+#include "services/libapm2/observe/cleanup_plan.h"
+#include "services/libapm2/observe/delivery.h"
+
+/* A removal by age is stamped up to so much earlier, to spare writes that are still spreading. */
+#define SPARED_MS 60000u
+#define REMOVAL_TIMEOUT_MS 180000u
+_Static_assert(SPARED_MS + REMOVAL_TIMEOUT_MS < REPORT_AGE_MAX_MS, "nodes must still take it");
+
+struct cleanup_call {
+    struct entry_key after;
+    uint64_t older_than_ms, timeout_ms;
+    bool is_dry_run;
+
+    struct canvass listing;
+    struct cleanup_plan plan;
+    uint64_t listed_ms; /* by the wall clock, when the listing began */
+    uint64_t spared_ms;
+    bool is_removing;
+    struct delivery removal;
+};
+
+static void stop(struct apm2_call *call)
+{
+    struct cleanup_call *self = call->state;
+
+    canvass_release(&self->listing);
+    delivery_release(&self->removal);
+    json_decref(self->plan.values);
+}
+
+static void renew_deadline(struct apm2_call *call, uint64_t default_ms)
+{
+    const struct cleanup_call *self = call->state;
+
+    call->deadline_ms =
+        after_ms(io_now_ms(), self->timeout_ms != 0 ? self->timeout_ms : default_ms);
+    task_soon(&call->task);
+}
+
+static json_t *cursor_json(const struct entry_key *cursor)
+{
+    char text[2 * ENTRY_KEY_BYTES_MAX + 1];
+
+    hex_encode(cursor->bytes, cursor->size, text);
+    return json_string(text);
+}
+
+static void ask_for_page(struct apm2_call *call)
+{
+    struct cleanup_call *self = call->state;
+
+    json_object_set_new(self->listing.args, "after", cursor_json(&self->plan.cursor));
+    json_object_set_new(self->listing.args, "limit", json_integer(self->plan.is_in_set ? 1 : 0));
+    canvass_begin(&self->listing, &call->task);
+    renew_deadline(call, OBSERVE_TIMEOUT_MS);
+}
+
+static void begin_listing(struct apm2_call *call)
+{
+    struct cleanup_call *self = call->state;
+    const json_t *args = self->listing.args;
+
+    delivery_release(&self->removal);
+    json_decref(self->plan.values);
+    self->is_removing = false;
+    self->listed_ms = io_wall_ms();
+    self->plan = (struct cleanup_plan){.space = log_text(json_text(args, "namespace")),
+                                       .prefix = log_text(json_text(args, "prefix")),
+                                       .kind = log_text(json_text(args, "kind")),
+                                       .before_ms = UINT64_MAX,
+                                       .cursor = self->after,
+                                       .values = json_array()};
+    if (self->older_than_ms > 0)
+        self->plan.before_ms = self->listed_ms - earlier_ms(self->older_than_ms, self->listed_ms);
+    ask_for_page(call);
+}
+
+static void succeed(struct apm2_call *call)
+{
+    const struct cleanup_plan *plan = &((const struct cleanup_call *)call->state)->plan;
+    json_t *result = json_pack("{s:O, s:I, s:I, s:o*}", "values", plan->values, "listed",
+                               (json_int_t)plan->n_listed, "undated", (json_int_t)plan->n_undated,
+                               "next", plan->cursor.size > 0 ? cursor_json(&plan->cursor) : NULL);
+
+    call->json = json_dumps(result, JSON_COMPACT);
+    json_decref(result);
+    call_end(call, NULL);
+}
+
+static void begin_removal(struct apm2_call *call)
+{
+    struct cleanup_call *self = call->state;
+    const size_t n = json_array_size(self->plan.values);
+    struct apm2_observation *items = mem_new(n, sizeof(*items));
+    const struct apm2_report report = {.size = sizeof(report),
+                                       .items = items,
+                                       .n_items = n,
+                                       .space = json_text(self->listing.args, "namespace"),
+                                       .before_ms = self->listed_ms + 1 - self->spared_ms};
+    struct apm2_error_detail why;
+    struct built_report built;
+
+    for (size_t i = 0; i < n; i++) {
+        const json_t *value = json_array_get(self->plan.values, i);
+        items[i] = (struct apm2_observation){.op = APM2_OBSERVE_REMOVE,
+                                             .id = json_text(value, "id"),
+                                             .kind = json_text(value, "kind")};
+    }
+    self->is_removing = report_build(&report, &built, &why) &&
+                        delivery_prepare(call->task.engine, &report, &built, &self->removal, &why);
+    buf_release(&built.items);
+    free(items);
+    if (!self->is_removing) {
+        call_end(call, &why);
+        return;
+    }
+    delivery_begin(&self->removal, &call->task);
+    renew_deadline(call, REMOVAL_TIMEOUT_MS);
+}
+
+/* Any n - f nodes include one of the f + 1 that have confirmed a write. */
+static void await_pages(struct apm2_call *call, uint64_t now_ms)
+{
+    struct cleanup_call *self = call->state;
+    struct canvass *listing = &self->listing;
+    struct apm2_error_detail why;
+
+    canvass_collect(listing, now_ms);
+    const uint32_t n_needed = listing->fanout.n_needed;
+    if (!canvass_gather(listing, listing->fanout.n_seats - n_needed + 1, now_ms))
+        return;
+    json_t *pages = json_array();
+    for (uint64_t left = listing->answered; left != 0; left &= left - 1)
+        json_array_append(pages, listing->seats[seats_first(left)].answer);
+    const bool is_taken = cleanup_plan_take(&self->plan, pages, n_needed);
+    json_decref(pages);
+    if (!is_taken) {
+        if (canvass_explain(listing, &why) >= n_needed)
+            call_end(call, &why);
+    } else if (self->plan.is_in_set) {
+        ask_for_page(call);
+    } else if (self->is_dry_run || json_array_size(self->plan.values) == 0) {
+        succeed(call);
+    } else {
+        begin_removal(call);
+    }
+}
+
+static void await_removal(struct apm2_call *call, uint64_t now_ms)
+{
+    struct cleanup_call *self = call->state;
+    struct apm2_error_detail why;
+    const enum delivery_state state =
+        delivery_step(&self->removal, call_is_late(call, now_ms), now_ms, &why);
+
+    if (state == DELIVERY_OPEN)
+        return;
+    if (state == DELIVERY_STORED) {
+        succeed(call);
+    } else if (refusal_in(&why).err == APM_ERR_TOO_LATE && self->spared_ms > 0) {
+        self->spared_ms = 0; /* the nodes' horizon is shorter than that */
+        begin_listing(call);
+    } else {
+        call_end(call, &why);
+    }
+}
+
+static void step(struct apm2_call *call, uint64_t now_ms)
+{
+    const struct cleanup_call *self = call->state;
+
+    (self->is_removing ? await_removal : await_pages)(call, now_ms);
+}
+
+static void explain_cleanup(struct apm2_call *call, struct apm2_error_detail *ret_detail)
+{
+    const struct cleanup_call *self = call->state;
+
+    if (self->is_removing)
+        delivery_explain(&self->removal, ret_detail);
+    else if (self->listing.answered != 0 && self->listing.busy == 0)
+        seats_fail(engine_seats(call->task.engine), APM_ERR_UNREACHABLE,
+                   "a clean-up needs f + 1 nodes, and fewer have answered", ret_detail);
+    else
+        (void)canvass_explain(&self->listing, ret_detail);
+}
+
+/* An empty text, as from a variable that is not set, must never widen the selection. */
+static const char *find_flaw(const struct apm2_cleanup *cleanup, struct entry_key *ret_after)
+{
+    if (cleanup->size < sizeof(*cleanup))
+        return "size: set it to sizeof(struct apm2_cleanup)";
+    if (log_text(cleanup->prefix).size == 0 && !cleanup->all)
+        return "prefix: is empty; to clean up the whole namespace, give `all` in its place";
+    if (log_text(cleanup->prefix).size > 0 && cleanup->all)
+        return "give a prefix or `all`, not both";
+    if (cleanup->kind != NULL && cleanup->kind[0] == 0)
+        return "kind: is empty";
+    if (cleanup->space != NULL && cleanup->space[0] == 0)
+        return "namespace: is empty";
+    if (!cleanup_cursor_read(cleanup->after != NULL ? cleanup->after : "", ret_after))
+        return "after: is not from an earlier answer";
+    return call_observations_flaw(
+        &(struct apm2_observe_query){.size = sizeof(struct apm2_observe_query),
+                                     .prefix = cleanup->prefix,
+                                     .kind = cleanup->kind,
+                                     .space = cleanup->space});
+}
+
+struct apm2_call *call_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,
+                               enum call_mode mode, struct apm2_error_detail *ret_detail)
+{
+    static const struct call_kind kind = {.state_size = sizeof(struct cleanup_call),
+                                          .step = step,
+                                          .explain = explain_cleanup,
+                                          .stop = stop};
+    struct entry_key after = {.size = 0};
+    const char *flaw = find_flaw(cleanup, &after);
+
+    if (flaw != NULL ? !apm2_fail(ret_detail, APM_ERR_BAD_INPUT, flaw)
+                     : !session_enter(session, ret_detail))
+        return NULL;
+    struct apm2_call *call = call_new(session, mode, &kind, OBSERVE_TIMEOUT_MS);
+    struct cleanup_call *self = call->state;
+    call->has_default_timeout = cleanup->timeout_ms == 0;
+    *self = (struct cleanup_call){.after = after,
+                                  .older_than_ms = cleanup->older_than_ms,
+                                  .timeout_ms = cleanup->timeout_ms,
+                                  .is_dry_run = cleanup->dry_run,
+                                  .spared_ms = earlier_ms(cleanup->older_than_ms, SPARED_MS)};
+    self->listing.args = json_pack("{s:s, s:s, s:s*, s:s*}", "op", "list", "namespace",
+                                   cleanup->space != NULL ? cleanup->space : session->space,
+                                   "prefix", cleanup->prefix, "kind", cleanup->kind);
+    begin_listing(call);
+    engine_unlock(session->engine);
+    return call;
+}
+
+bool apm2_call_cleanup(struct apm2_session *session, const struct apm2_cleanup *cleanup,
+                       struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
+{
+    return call_hand_out(call_cleanup(session, cleanup, CALL_PUBLIC, ret_detail), ret_call);
+}

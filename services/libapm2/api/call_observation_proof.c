@@ -1,0 +1,336 @@
+/*
+ * Calls that get a proof of observations. A node sends the entries in pages. The first page names
+ * an anchor, whose record the validators prove, and each page is checked against that record. A
+ * node keeps only its newest anchored state, so the pages begin again when a newer anchor comes.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/log.h"
+#include "common/platform/proof/observation_proof.h"
+#include "services/libapm2/api/call.h"
+#include "services/libapm2/confirm/proof_fetch.h"
+#include "services/libapm2/observe/canvass.h"
+#include "services/libapm2/observe/report_build.h"
+
+/* A node may wait so long for an anchor before its first page. */
+#define FIRST_PAGE_HOLD_MS 8000u
+/* Its path among the buckets and its layout make every entry of a file larger than this. */
+#define ENTRY_BYTES_LEAST 700u
+
+struct proof_call {
+    struct canvass canvass;
+    struct entry_key prefix; /* of the wanted keys; for a member its whole key */
+    bool is_complete, is_of_member;
+    uint32_t source;  /* the seat that has sent `page` */
+    uint64_t sources; /* all seats that have sent pages since the last fault */
+    json_t *page;
+    uint32_t n_restarts;
+
+    struct proof_fetch *fetch;
+    char *record; /* the anchor's proof; NULL: the next page is a first one */
+    struct observation_check check;
+    json_t *entries, *size;
+    size_t n_bytes;
+};
+
+static void forget_pages(struct proof_call *self)
+{
+    free(self->record);
+    json_decref(self->entries);
+    json_decref(self->size);
+    self->record = NULL;
+    self->entries = self->size = NULL;
+    self->n_bytes = 0;
+    json_object_del(self->canvass.args, "after");
+}
+
+static void stop(struct apm2_call *call)
+{
+    struct proof_call *self = call->state;
+
+    forget_pages(self);
+    canvass_release(&self->canvass);
+    json_decref(self->page);
+    proof_fetch_free(&self->fetch);
+}
+
+static void ask_again(struct apm2_call *call)
+{
+    struct proof_call *self = call->state;
+
+    canvass_begin(&self->canvass, &call->task);
+    task_soon(&call->task);
+}
+
+/* Begins again, and without the node if only one can be at fault. If none is left, the call fails
+ * with this error. */
+static void shun(struct apm2_call *call, enum apm_err err, const char *text)
+{
+    struct proof_call *self = call->state;
+
+    forget_pages(self);
+    json_object_del(self->canvass.args, "anchor");
+    self->canvass.shunned |= seats_count(self->sources) == 1 ? self->sources : 0;
+    self->sources = 0;
+    if (seats_count(self->canvass.shunned) >= self->canvass.fanout.n_seats)
+        call_fail(call, err, text);
+    else
+        ask_again(call);
+}
+
+static void shun_as_false(struct apm2_call *call)
+{
+    shun(call, APM_ERR_CORRUPT, "no node has sent entries that match the anchor");
+}
+
+static void fail_as_too_large(struct apm2_call *call)
+{
+    const struct proof_call *self = call->state;
+    const char *kind = json_text(self->canvass.args, "kind");
+    const char *advice =
+        kind[0] == 0 ? "name one kind, and of a large set one member"
+        : fold_rule_of(log_text(kind)) == FOLD_SET
+            ? "prove one member at a time, with --member JSON (`member` in Python, C and HTTP)"
+            : "each instance's total takes an entry, so count with additions, which share one";
+    struct error_detail text;
+
+    call_fail(
+        call,
+        explain(&text, APM_ERR_TOO_LARGE, "the proof would have more than 16 MiB: %s", advice),
+        text.text);
+}
+
+static void finish(struct apm2_call *call)
+{
+    struct proof_call *self = call->state;
+
+    if (self->check.n_entries == 0 ||
+        (self->size != NULL && self->check.n_entries != self->check.n_expected)) {
+        shun_as_false(call);
+        return;
+    }
+    call->json =
+        observation_proof_text(self->record, self->entries, self->is_complete ? self->size : NULL);
+    if (strlen(call->json) > PROOF_FILE_BYTES_MAX)
+        fail_as_too_large(call);
+    else
+        call_end(call, NULL);
+}
+
+static void add_page(struct apm2_call *call)
+{
+    struct proof_call *self = call->state;
+    json_t *entries = json_object_get(self->page, "entries");
+    const bool is_last = json_text(self->page, "next")[0] == 0;
+
+    if (observation_check_entries(&self->check, entries, NULL) != PROOF_VALID ||
+        (json_array_size(entries) == 0 && !is_last) ||
+        strlen(json_text(self->page, "next")) > 2 * ENTRY_KEY_BYTES_MAX) {
+        shun_as_false(call);
+        return;
+    }
+    json_array_extend(self->entries, entries);
+    self->n_bytes += json_dumpb(entries, NULL, 0, JSON_COMPACT);
+    if (self->n_bytes > PROOF_FILE_BYTES_MAX ||
+        self->check.n_expected > PROOF_FILE_BYTES_MAX / ENTRY_BYTES_LEAST) {
+        fail_as_too_large(call);
+    } else if (is_last) {
+        finish(call);
+    } else {
+        /* From now on no request calls for an anchor, which would make the pages useless. */
+        json_object_set_new(self->canvass.args, "anchor",
+                            json_integer((json_int_t)self->check.anchor));
+        json_object_set(self->canvass.args, "after", json_object_get(self->page, "next"));
+        ask_again(call);
+    }
+}
+
+/* A node of 0.3.0 sends the whole set. False: the member is not among its entries. */
+static bool keep_only_member(struct proof_call *self)
+{
+    json_t *entries = json_object_get(self->page, "entries");
+    json_t *key = proof_base64_json(entry_key_span(&self->prefix));
+
+    for (size_t i = json_array_size(entries); i > 0; i--)
+        if (!json_equal(json_object_get(json_array_get(entries, i - 1), "key"), key))
+            json_array_remove(entries, i - 1);
+    json_decref(key);
+    return json_array_size(entries) > 0;
+}
+
+static void add_first_page(struct apm2_call *call)
+{
+    struct proof_call *self = call->state;
+    json_t *report = proof_verify(log_text(self->record), call->task.engine->cluster->genesis,
+                                  &(struct proof_demands){NULL, 0});
+    const bool is_anchor = observation_check_begin(report, &self->check);
+
+    json_decref(report);
+    self->check.prefix = self->prefix;
+    self->entries = json_array();
+    self->size = json_incref(json_object_get(self->page, "size"));
+    if (!is_anchor || self->check.anchor < json_u64(self->canvass.args, "anchor") ||
+        (self->size != NULL && observation_check_size(&self->check, self->size) != PROOF_VALID))
+        shun_as_false(call);
+    else if (self->is_complete && self->size == NULL)
+        shun(call, APM_ERR_REJECTED,
+             "a complete proof needs an anchor under version 5 of the rules: see `apm2 consensus "
+             "status` and docs/upgrade.md");
+    else if (self->is_of_member && !keep_only_member(self))
+        shun(call, APM_ERR_NOT_FOUND, "the anchored set has no such member");
+    else
+        add_page(call);
+}
+
+static void await_record(struct apm2_call *call, uint64_t now_ms)
+{
+    struct proof_call *self = call->state;
+    struct apm2_error_detail why;
+    const enum proof_fetch_state state = proof_fetch_step(self->fetch, now_ms, &self->record);
+
+    if (state == PROOF_FETCH_OPEN)
+        return;
+    if (state == PROOF_FETCH_REFUSED)
+        proof_fetch_explain(self->fetch, &why);
+    proof_fetch_free(&self->fetch);
+    if (state == PROOF_FETCH_DONE)
+        add_first_page(call);
+    else if (refusal_in(&why).err == APM_ERR_DENIED)
+        shun(call, APM_ERR_DENIED,
+             "this anchor is from before version 5 of the rules, so its proof needs a key that may "
+             "read the namespace kernel");
+    else
+        shun(call, refusal_in(&why).err, why.text); /* the node may have named a wrong record */
+}
+
+static void take_page(struct apm2_call *call, uint64_t now_ms)
+{
+    struct proof_call *self = call->state;
+    const uint64_t anchor = json_u64(self->page, "anchor");
+
+    if (self->record == NULL) {
+        const struct proof_question question = {
+            .owner = &call->task,
+            .began_ms = now_ms,
+            .claim = {.kind = CLAIM_RECORD,
+                      .space = NAMESPACE_KERNEL,
+                      .seq = json_u64(self->page, "seq") & PROOF_NUMBER_MAX}};
+        self->fetch = proof_fetch_new(&question, true, OBSERVE_TIMEOUT_MS / 3);
+        task_soon(&call->task);
+    } else if (anchor == self->check.anchor) {
+        add_page(call);
+    } else {
+        /* The next first page has to show that there really is a newer anchor. */
+        json_object_set_new(self->canvass.args, "anchor",
+                            json_integer((json_int_t)self->check.anchor + 1));
+        self->n_restarts++;
+        forget_pages(self);
+        ask_again(call);
+    }
+}
+
+static void step(struct apm2_call *call, uint64_t now_ms)
+{
+    struct proof_call *self = call->state;
+    struct canvass *canvass = &self->canvass;
+    struct apm2_error_detail why;
+
+    if (self->fetch != NULL) {
+        await_record(call, now_ms);
+        return;
+    }
+    canvass->hold_ms = self->record == NULL ? FIRST_PAGE_HOLD_MS : 0;
+    canvass_collect(canvass, now_ms);
+    if (!canvass_gather(canvass, 1, now_ms))
+        return;
+    if (canvass->answered != 0) {
+        self->source = seats_first(canvass->answered);
+        (void)snprintf(canvass->preferred, sizeof(canvass->preferred), "%s",
+                       canvass_node(canvass, self->source));
+        self->sources |= seat_bit(self->source);
+        json_decref(self->page);
+        self->page = json_incref(canvass->seats[self->source].answer);
+        take_page(call, now_ms);
+    } else if (canvass_explain(canvass, &why) > 0) {
+        call_end(call, &why);
+    }
+}
+
+static void explain_proof(struct apm2_call *call, struct apm2_error_detail *ret_detail)
+{
+    const struct proof_call *self = call->state;
+    struct error_detail text;
+
+    if (self->record != NULL || self->n_restarts > 0) {
+        (void)explain(
+            &text, APM_OK,
+            "only %zu entries have come in time, after %u restarts for newer anchors: allow "
+            "more time, or prove one member",
+            json_array_size(self->entries), self->n_restarts);
+        (void)apm2_fail(ret_detail, APM_ERR_TIMED_OUT, text.text);
+    } else if (self->fetch != NULL) {
+        proof_fetch_explain(self->fetch, ret_detail);
+    } else {
+        (void)canvass_explain(&self->canvass, ret_detail);
+    }
+}
+
+static bool select_keys(const struct apm2_observe_query *query, const char *space,
+                        struct entry_key *ret_prefix, struct apm2_error_detail *ret_detail)
+{
+    struct wire_state_entry names = {
+        .space = log_text(space), .id = log_text(query->id), .kind = log_text(query->kind)};
+    const enum fold_rule rule = fold_rule_of(names.kind);
+    struct buf member = {.max = OBSERVATION_BYTES_MAX};
+    struct error_detail detail;
+
+    if (query->complete && (query->member != NULL || (rule != FOLD_SET && rule != FOLD_COUNTER)))
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                         "a complete proof is of one whole set or counter: give its kind, such as "
+                         "counter:rows, and no member");
+    if (query->member != NULL && rule != FOLD_SET)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                         "only a set has members: give its kind, such as set:hosts");
+    const enum apm_err err =
+        report_encode_value(&(struct apm2_observation){.json = query->member}, &member, &detail);
+    names.value = buf_span(&member);
+    if (query->member != NULL)
+        entry_key_value(ret_prefix, &names);
+    else
+        entry_key_object(ret_prefix, RANGE_VALUE, &names);
+    buf_release(&member);
+    return err == APM_OK || apm2_fail(ret_detail, err, detail.text);
+}
+
+struct apm2_call *call_observation_proof(struct apm2_session *session,
+                                         const struct apm2_observe_query *query,
+                                         enum call_mode mode, struct apm2_error_detail *ret_detail)
+{
+    static const struct call_kind kind = {.state_size = sizeof(struct proof_call),
+                                          .step = step,
+                                          .explain = explain_proof,
+                                          .stop = stop};
+    const char *space = query->space != NULL ? query->space : session->space;
+    struct entry_key prefix = {.size = 0};
+
+    if (!select_keys(query, space, &prefix, ret_detail) || !session_enter(session, ret_detail))
+        return NULL;
+    struct apm2_call *call = call_new(
+        session, mode, &kind, query->timeout_ms != 0 ? query->timeout_ms : OBSERVE_TIMEOUT_MS);
+    struct proof_call *self = call->state;
+    call->has_default_timeout = query->timeout_ms == 0;
+    self->prefix = prefix;
+    self->is_complete = query->complete;
+    self->is_of_member = query->member != NULL;
+    self->canvass.args = json_pack("{s:s, s:s, s:s, s:s*, s:b}", "op", "proof", "namespace", space,
+                                   "id", query->id, "kind", query->kind, "paged", 1);
+    if (self->is_of_member)
+        json_object_set_new(
+            self->canvass.args, "slot",
+            json_of_hex(prefix.bytes + prefix.size - sizeof(struct hash), sizeof(struct hash)));
+    canvass_begin(&self->canvass, &call->task);
+    engine_unlock(session->engine);
+    return call;
+}
