@@ -43,7 +43,7 @@ struct entry_map {
 struct sweep {
     struct sweep *next; /* of the unfinished ones */
     uint64_t up_to;     /* 0: no removal is under way */
-    uint32_t pass;
+    uint32_t pass, n_rows;
     size_t id_size;          /* of the part of `target` that ends with the id */
     struct entry_key target; /* the key of its tombstone */
     struct entry_key at;     /* the last key that the pass has dealt with */

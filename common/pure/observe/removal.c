@@ -219,6 +219,8 @@ static bool run_pass(struct merge *merge, const struct wire_state_entry *removal
         if (result == SEARCH_UNFINISHED || !sweep_row(merge, removal, sweep, &key))
             return false;
         entry_key_set(&sweep->at, entry_key_span(&key));
+        if (sweep->n_rows++ == 0)
+            merge->budget++; /* the item has paid for one row */
         if (merge->budget < 0)
             return false;
     }
@@ -274,10 +276,9 @@ bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, 
         feed_hlc_ms(up_to) >= merge->horizon_ms) {
         sweep->up_to = up_to;
         sweep->id_size = sizes[0];
-        sweep->at.size = sweep->pass = 0;
+        sweep->at.size = sweep->pass = sweep->n_rows = 0;
         sweep->next = merge->unfinished;
         merge->unfinished = sweep;
-        merge->budget++; /* the item has paid for one row */
     }
     if (sweep->up_to != 0) {
         if (!run_sweep(merge, removal, sweep))
