@@ -218,20 +218,24 @@ uint32_t live_merge_queue(struct merged_state *state, struct merge_queue *queue)
     struct merged_feed *feed = (void *)((char *)queue->feed - offsetof(struct merged_feed, jobs));
     UNCLEARED struct decoded_record *records[SLICE_WORK];
     const struct merge_job *job = queue->first;
+    const uint64_t began_ms = merged_now_ms(state);
     const uint32_t n = gather(state, feed, queue, records);
     const struct merge *merge = begin_slice(state, job->is_told);
 
     if (n == 0)
-        queue->stuck_until_ms = merged_now_ms(state) + STUCK_MS;
+        queue->stuck_until_ms = began_ms + STUCK_MS;
     if (queue->began_ms == 0)
-        queue->began_ms = merged_now_ms(state);
+        queue->began_ms = began_ms;
     const uint32_t n_done = slice_merge(&state->slicer, records, n, &queue->progress);
     for (uint32_t i = 0; i < n_done; i++, job = job->next)
         finish_job(state, feed, job);
     backlog_end_turn(&state->backlog, queue, n_done);
     put_position(state, feed);
     end_slice(state);
-    return n_done < n ? SLICE_WORK : (uint32_t)(SLICE_WORK - merge->budget);
+    const uint32_t work = (uint32_t)(SLICE_WORK - merge->budget);
+    state->unanchored_work += work;
+    state->unanchored_ms += merged_now_ms(state) - began_ms;
+    return n_done < n ? SLICE_WORK : work;
 }
 
 void live_release(struct merged_state *state)
@@ -323,6 +327,7 @@ void live_load(struct merged_state *state, bool keeps_backlog)
 
     state->is_changing = true;
     state->has_shown_too_little = false;
+    state->unanchored_work = state->unanchored_ms = 0;
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         struct merged_feed *feed = state->feeds[i];
         feed->shown = state->is_loaded && feed->shown <= feed->read ? feed->read : feed->size;

@@ -83,6 +83,8 @@ struct merged_state {
     } tenant_hints[MERGED_TENANT_HINTS];
     uint64_t merge_ms; /* when to read the feeds' new records; 0: there are none */
     uint64_t written_ms;
+    /* What the live state has taken since it was loaded. The next draft takes about as much. */
+    uint64_t unanchored_work, unanchored_ms;
     uint32_t next_feed;
     bool is_adopting;           /* the base is not durable yet */
     bool is_changing;           /* the live state may be neither read nor merged */

@@ -114,6 +114,10 @@ static enum apm_err keep_pace(struct admission *self)
     struct admitted_room *admitted = self->admitted;
     struct awaited everything = self->awaited;
 
+    if (!pace_allows(&admitted->pace, clock_mono_ms()))
+        return delay(self, REQUEST_PARKED,
+                     "this tenant reports faster than the nodes make anchors: try again, and see "
+                     "apm2 sync status");
     everything.serial = &(uint64_t){0};
     if (admitted->unread > AHEAD_BYTES_MAX / 4 || self->request->serial != 0) {
         if (!awaited_read(self->state, &everything))
@@ -209,6 +213,11 @@ static enum apm_err admit_with(struct admission *self, struct span payer)
         n_late += room_usage_of(state, self->report->space, &claim->origin).count;
     if (err != APM_OK || !tables_are_good(state->tables))
         return err;
+    const struct pace_facts facts = {clock_mono_ms(), state->base.is.number,
+                                     state->unanchored_work};
+    if (pace_charge(&self->admitted->pace, &facts,
+                    self->report->items.n + self->request->relay.report.size / KIB))
+        anchorer_want(self->admitter->anchorer, facts.now_ms + REPORT_AGE_MAX_MS);
     self->admitted->unwritten += room.of_share;
     merged_emit(
         state,

@@ -7,6 +7,7 @@
 #define APM2_REQUESTS_ADMIT_H
 
 #include "services/anti-entropy/anchor/anchorer.h"
+#include "services/anti-entropy/requests/pace.h"
 #include "services/anti-entropy/requests/request.h"
 
 #define ADMIT_TENANTS 1021u
@@ -19,6 +20,7 @@ struct admitter {
     /* By a hash of the tenant: the room of admitted reports that are not in the backlog yet. */
     struct admitted_room {
         uint64_t unwritten, unread;
+        struct tenant_pace pace;
     } tenants[ADMIT_TENANTS];
 };
 

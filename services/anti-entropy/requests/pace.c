@@ -1,0 +1,23 @@
+#include "services/anti-entropy/requests/pace.h"
+
+#define ANCHOR_WORK 1000000u
+#define SLOWING_WORK 1500000u
+/* A tenant with less has not caused the delay. */
+#define TENANT_WORK_MIN 50000u
+#define MS_PER_WORK 1u
+#define BURST_MS 100u
+
+bool pace_allows(const struct tenant_pace *pace, uint64_t now_ms)
+{
+    return pace->ready_ms <= now_ms + BURST_MS;
+}
+
+bool pace_charge(struct tenant_pace *pace, const struct pace_facts *facts, uint64_t work)
+{
+    pace->work = work + (pace->anchor == facts->anchor ? pace->work : 0);
+    pace->anchor = facts->anchor;
+    if (facts->unanchored_work >= SLOWING_WORK && pace->work >= TENANT_WORK_MIN)
+        pace->ready_ms =
+            (pace->ready_ms > facts->now_ms ? pace->ready_ms : facts->now_ms) + work * MS_PER_WORK;
+    return facts->unanchored_work >= ANCHOR_WORK;
+}
