@@ -37,10 +37,11 @@ apm2.connect(sys.argv[1], "counter.pem").observations.report(
         "$DIR/genesis.json" 2>added
 }
 is_full() { ! add_many && grep -qi quota added; }
+must apm2 --timeout 30s observe anchor
 wait_until 30 "the first additions" add_many
 wait_until 30 "a full quota" is_full
 wait_until 90 "room without an operator" add_many
-shows n1 '.anchor.number > 0' || fail "the quota was not full"
+shows n1 '.anchor.number > 1' || fail "the quota was not full"
 set_all
 
 # ---- a proof names only its own namespace ----

@@ -237,6 +237,9 @@ static void check_idle(struct world *world, struct scene *scene)
         if (world->nodes[i].lies != 0)
             stop_until(world, i, NEVER_MS);
     run_for(world, scene, SETTLE_MS);
+    /* As after a recovery from before the upgrade. */
+    for (uint32_t i = 0; scene->ledger.is.number % 2 == 0 && i < world->n; i++)
+        scene->hostings[i].has_old_rules_again = true;
     const uint64_t last = scene->ledger.is.number;
     scene->hostings[world->n - 1].pruned = last;
     run_for(world, scene, 2 * SETTLE_MS);

@@ -35,7 +35,8 @@ struct hosting {
     struct merger *merger; /* NULL: down */
     struct anchor_copy *ledger;
     uint64_t due_ms;
-    uint64_t upgrade_ms;     /* when the node learns of the rules 5 */
+    uint64_t upgrade_ms; /* when the node learns of the rules 5 */
+    bool has_old_rules_again;
     uint64_t ledger_from_ms; /* until then its consensus knows no anchor */
     uint64_t pruned;         /* the number of the last anchor that its consensus has pruned */
 };

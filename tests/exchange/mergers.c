@@ -56,7 +56,9 @@ void mergers_feed(struct node *node, const struct feed *feed)
 
 static uint64_t rules_of(const struct hosting *hosting)
 {
-    return hosting->world->now_ms >= hosting->upgrade_ms ? RULES_LAWFUL_MERGE : RULES_REPORTS;
+    return hosting->world->now_ms >= hosting->upgrade_ms && !hosting->has_old_rules_again
+               ? RULES_LAWFUL_MERGE
+               : RULES_REPORTS;
 }
 
 static void follow_rules(struct node *node)
@@ -172,6 +174,10 @@ static void ask_consensus(struct node *node, struct span frame)
         if (world->now_ms + UPGRADE_SPREAD_MS < node->hosting->upgrade_ms && asked.is_sealed)
             world_fail(world, "%s seals a cut under the rules 4", node->name);
         sign(node, &asked.content);
+    } else if (message.id == WIRE_claim_query) {
+        const struct wire_claim_query *query = &message.claim_query;
+        answer(node, WIRE_claim_answer,
+               &(struct wire_claim_answer){query->space, query->claim, query->claim, 1});
     } else {
         MUST(anchor_copy_set(&asked, message.anchor_submit.anchor));
         if (asked.is.signatures.size / APPROVAL_BYTES <

@@ -45,11 +45,21 @@ static bool needs_proofs(const struct anchor_view *view)
            (has_rested(view, PRUNED_GAP_MS) || has_rested(view, view->interval_ms));
 }
 
-static bool reaches_expiry(const struct anchor_view *view, enum horizon_aim aim)
+/* The view knows only when anchored entries expire, but those that wait for an anchor take room
+ * too. */
+static uint64_t first_expiry_ms(const struct anchor_need *need, const struct anchor_view *view)
+{
+    if (!view->is_short_of_room || need->news_ms == 0)
+        return view->expiry_ms;
+    const uint64_t news_wall_ms = view->wall_ms - (view->now_ms - need->news_ms);
+    return news_wall_ms < view->expiry_ms ? news_wall_ms : view->expiry_ms;
+}
+
+static bool reaches_expiry(const struct anchor_view *view, uint64_t expiry_ms, enum horizon_aim aim)
 {
     const uint64_t horizon_ms = choice_of_horizon(view_horizon_facts(view, UINT64_MAX), aim).ms;
 
-    return horizon_ms > view->base->horizon_ms && horizon_ms >= view->expiry_ms;
+    return horizon_ms > view->base->horizon_ms && horizon_ms >= expiry_ms;
 }
 
 static bool may_try_expiry(const struct anchor_view *view, uint32_t n_attempts)
@@ -62,13 +72,14 @@ static bool may_try_expiry(const struct anchor_view *view, uint32_t n_attempts)
 
 static enum anchor_reason need_of_expiry(struct anchor_need *need, const struct anchor_view *view)
 {
-    const uint32_t n_attempts = view->expiry_ms == need->sought_ms ? need->n_attempts : 0;
+    const uint64_t expiry_ms = first_expiry_ms(need, view);
+    const uint32_t n_attempts = expiry_ms == need->sought_ms ? need->n_attempts : 0;
 
-    if (!may_try_expiry(view, n_attempts) || !reaches_expiry(view, HORIZON_BY_ALL))
+    if (!may_try_expiry(view, n_attempts) || !reaches_expiry(view, expiry_ms, HORIZON_BY_ALL))
         return ANCHOR_NOT_NEEDED;
-    if (!view->do_all_answer && !reaches_expiry(view, HORIZON_BY_QUORUM))
+    if (!view->do_all_answer && !reaches_expiry(view, expiry_ms, HORIZON_BY_QUORUM))
         return ANCHOR_IF_ALL_ANSWER;
-    need->sought_ms = view->expiry_ms;
+    need->sought_ms = expiry_ms;
     need->n_attempts = n_attempts;
     need->is_seeking = true;
     return ANCHOR_FOR_EXPIRY;

@@ -2,11 +2,27 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/governance/rules.h"
+#include "common/pure/observe/merge_upkeep.h"
 #include "services/anti-entropy/anchor/proposal.h"
 
 _Static_assert(2 * FEEDS_MAX <= VIEW_FEEDS_MAX, "a view has all feeds of the merged state");
 
 /* ---- facts ---- */
+
+/* Only a sealed cut continues a converted state, even if a recovery has brought back older rules.
+ */
+static void examine_base(struct anchorer *anchorer)
+{
+    const struct merged_state *state = anchorer->state;
+
+    if (hash_eq(&anchorer->examined_base, &state->base.id))
+        return;
+    struct cache base = {.tables = state->tables, .layer = LAYER_BASE};
+    anchorer->is_base_converted = merge_is_converted(&(struct merge){.map = cache_map(&base)});
+    cache_forget(&base);
+    if (tables_are_good(state->tables))
+        anchorer->examined_base = state->base.id;
+}
 
 static struct anchor_view view_without_feeds(const struct anchorer *anchorer)
 {
@@ -23,8 +39,7 @@ static struct anchor_view view_without_feeds(const struct anchorer *anchorer)
         .validators = merged_validators(state),
         .signers = config->signers,
         .feed_keys = &config->feed_keys,
-        .seals = config->rules >= RULES_LAWFUL_MERGE || follower->ledger.is_sealed ||
-                 follower->state->live.is_lawful,
+        .seals = config->rules >= RULES_LAWFUL_MERGE || anchorer->is_base_converted,
         .cut_bytes_max = config->cut_bytes_max,
         .interval_ms = config->interval_ms,
         .patience_ms = config->horizon_ms,
@@ -160,6 +175,7 @@ static bool act(struct anchorer *anchorer, const struct anchor_view *view,
 
 void anchorer_turn(struct anchorer *anchorer)
 {
+    examine_base(anchorer);
     struct anchor_view view = view_of(anchorer);
 
     if (anchorer->n_adopted != anchorer->state->n_adopted) {

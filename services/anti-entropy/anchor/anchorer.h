@@ -17,7 +17,9 @@ struct anchorer {
     struct anchor_need need;
     struct anchor_round round;
     uint64_t n_adopted; /* by the state, at the last turn */
-    uint64_t due_ms;    /* since when this node needs or lacks a newer anchor; 0: it does not */
+    struct hash examined_base;
+    bool is_base_converted; /* that one has the form of the rules 5 */
+    uint64_t due_ms;        /* since when this node needs or lacks a newer anchor; 0: it does not */
     struct anchor_copy own, proposals[VALIDATORS_MAX];
     struct hash signing[VALIDATORS_MAX]; /* each peer's proposal that consensus was asked to sign */
     struct feed_view feeds[VIEW_FEEDS_MAX];

@@ -137,6 +137,22 @@ START_TEST(expiry_needs_a_horizon_that_can_be_signed)
 }
 END_TEST
 
+START_TEST(unanchored_entries_expire_when_room_is_short)
+{
+    view.patience_ms = 30000;
+    view.is_short_of_room = true;
+    ck_assert_uint_eq(after(9000), ANCHOR_NOT_NEEDED);
+    add_feed(1, 1, 2);
+    ck_assert_uint_eq(after(10000), ANCHOR_NOT_NEEDED);
+    expect_from(10000 + 32000, ANCHOR_FOR_EXPIRY);
+    view.expiry_ms = WALL_MS - 32000;
+    ck_assert_uint_eq(after(10000), ANCHOR_FOR_EXPIRY);
+    view.expiry_ms = UINT64_MAX;
+    view.is_short_of_room = false;
+    ck_assert_uint_eq(after(INTERVAL_MS), ANCHOR_NOT_NEEDED);
+}
+END_TEST
+
 START_TEST(futile_anchors_become_rarer)
 {
     view.expiry_ms = base.horizon_ms + 1;
@@ -164,5 +180,6 @@ UNIT_MAIN("anchor_need", reset, NULL, {
     tcase_add_test(tc, an_open_anchor_is_replaced_under_rules_5);
     tcase_add_test(tc, a_pruned_anchor_is_replaced);
     tcase_add_test(tc, expiry_needs_a_horizon_that_can_be_signed);
+    tcase_add_test(tc, unanchored_entries_expire_when_room_is_short);
     tcase_add_test(tc, futile_anchors_become_rarer);
 })
