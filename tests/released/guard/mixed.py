@@ -67,6 +67,19 @@ def lead_and_commit(cluster, node, label):
     wait_until(has_spread)
 
 
+def anchor_together(cluster):
+    """Four anchors, so that each validator has the first turn to propose one."""
+    for node in cluster.nodes:
+        cluster.run("observe", "put", "1", "--kind", "once:note", "--id", node, "--node", node)
+        wait_until(lambda n=node: cluster.run("observe", "anchor", "--node", n, "--timeout", "25s"))
+
+    def have_one_anchor():
+        anchors = [cluster.ask("sync", "status", "--node", n)["anchor"] for n in cluster.nodes]
+        expect(len({anchor["number"] for anchor in anchors}) == 1, f"the anchors are {anchors}")
+
+    wait_until(have_one_anchor)
+
+
 def replace_node(cluster, node, build):
     """The others commit meanwhile, so the node has to catch up from them."""
     cluster.stop(node)
@@ -212,6 +225,9 @@ def check_release(report, fixture):
             lead_and_commit(cluster, second, "two")
             complete_proposal(cluster)
             lead_and_commit(cluster, last, "two")
+        if version_key(name) >= [0, 3, 0]:
+            with report.check(f"{name}: old and new nodes sign each other's anchors"):
+                anchor_together(cluster)
         with report.step(f"{name}: old and new nodes agree on what has expired a year later"):
             cluster.stop_all()
             work.set_clock(fixture.made_s + LATER_S)
