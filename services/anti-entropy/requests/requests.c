@@ -7,6 +7,8 @@
 
 #define SERVING_MS 2u
 #define RUNNING_MAX 8u
+/* A turn with more pauses than this is a long read. */
+#define SHORT_TURN_PAUSES_MAX 8u
 
 struct request_list {
     struct request *first, *last;
@@ -19,7 +21,13 @@ struct tenant_requests {
     struct request_list fresh, unfinished, woken, parked;
     uint32_t next_list;
     uint64_t woken_ms, wake_ms;
+    uint64_t rests_until_ms; /* after a long read */
     bool is_running;
+};
+
+struct request_turn {
+    uint32_t n_pauses;
+    uint64_t others_ms; /* that other tenants' turns took in these pauses */
 };
 
 static void append(struct request_list *list, struct request *request)
@@ -63,7 +71,7 @@ void requests_add(struct requests *requests, const struct client_request *messag
 
 static bool is_ready(struct tenant_requests *own, uint64_t now_ms)
 {
-    if (own->is_running)
+    if (own->is_running || now_ms < own->rests_until_ms)
         return false;
     if (own->woken.first == NULL && own->parked.first != NULL && now_ms >= own->wake_ms) {
         own->woken = own->parked;
@@ -71,6 +79,31 @@ static bool is_ready(struct tenant_requests *own, uint64_t now_ms)
         own->woken_ms = now_ms;
     }
     return own->fresh.first != NULL || own->unfinished.first != NULL || own->woken.first != NULL;
+}
+
+/* Whatever has paused for a long read, such as an anchor, cannot go on until that has ended. Its
+ * tenant therefore rests for as long afterwards. */
+static enum request_step attempt(struct requests *requests, struct tenant_requests *own,
+                                 struct request *request)
+{
+    struct request_turn turn = {0, 0}, *outer = requests->turn;
+    const uint64_t began_ms = clock_mono_ms();
+
+    own->is_running = true;
+    requests->n_running++;
+    requests->turn = &turn;
+    const enum request_step step = request->relay.report.size > 0
+                                       ? admit_report(requests->admitter, request)
+                                       : queries_answer(requests->queries, request);
+    requests->turn = outer;
+    requests->n_running--;
+    own->is_running = false;
+    const uint64_t ended_ms = clock_mono_ms(), took_ms = ended_ms - began_ms;
+    if (outer != NULL)
+        outer->others_ms += took_ms;
+    if (turn.n_pauses > SHORT_TURN_PAUSES_MAX)
+        own->rests_until_ms = ended_ms + took_ms - turn.others_ms;
+    return step;
 }
 
 static void take_turn(struct requests *requests, struct tenant_requests *own)
@@ -81,13 +114,7 @@ static void take_turn(struct requests *requests, struct tenant_requests *own)
         list = lists[own->next_list++ % N_ELEMENTS(lists)];
     while (list->first == NULL);
     struct request *request = take_first(list);
-    own->is_running = true;
-    requests->n_running++;
-    const enum request_step step = request->relay.report.size > 0
-                                       ? admit_report(requests->admitter, request)
-                                       : queries_answer(requests->queries, request);
-    requests->n_running--;
-    own->is_running = false;
+    const enum request_step step = attempt(requests, own, request);
     if (step == REQUEST_ENDED)
         request_destroy(request);
     else
@@ -98,23 +125,28 @@ static void take_turn(struct requests *requests, struct tenant_requests *own)
         own->wake_ms = now_ms + (now_ms - own->woken_ms) + REQUESTS_PARKED_MS;
     *link_to(requests, own->tenant) = own->next;
     own->next = NULL;
-    if (is_ready(own, now_ms) || own->parked.first != NULL)
-        *link_to(requests, own->tenant) = own;
-    else
-        free(own);
+    *link_to(requests, own->tenant) = own;
 }
 
-/* Returns how many tenants are ready. */
+/* Forgets the tenants without requests, and returns how many are ready. */
 static uint32_t survey(struct requests *requests, struct tenant_requests **ret_first)
 {
     const uint64_t now_ms = clock_mono_ms();
     uint32_t n = 0;
 
     requests->has_parked = false;
-    for (struct tenant_requests *at = requests->tenants; at != NULL; at = at->next) {
-        if (is_ready(at, now_ms) && n++ == 0)
+    for (struct tenant_requests **link = &requests->tenants, *at; (at = *link) != NULL;) {
+        const bool is_due = is_ready(at, now_ms);
+        const bool waits = at->parked.first != NULL || now_ms < at->rests_until_ms;
+        if (is_due && n++ == 0)
             *ret_first = at;
-        requests->has_parked |= at->parked.first != NULL;
+        requests->has_parked |= waits;
+        if (is_due || waits || at->is_running) {
+            link = &at->next;
+        } else {
+            *link = at->next;
+            free(at);
+        }
     }
     requests->has_ready = n > 0;
     return n;
@@ -127,6 +159,8 @@ void requests_serve(struct requests *requests)
     struct tenant_requests *first = NULL;
     const uint32_t n_ready = survey(requests, &first);
 
+    if (requests->turn != NULL)
+        requests->turn->n_pauses++;
     for (uint32_t n = 0; requests->n_running < RUNNING_MAX && survey(requests, &first) > 0 &&
                          (n < n_ready || clock_mono_ms() < until_ms);
          n++)

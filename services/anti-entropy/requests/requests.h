@@ -18,7 +18,8 @@ struct requests {
     struct admitter *admitter;
     struct queries *queries;
 
-    struct tenant_requests *tenants; /* in turn; each has a request */
+    struct tenant_requests *tenants; /* in turn */
+    struct request_turn *turn;       /* the innermost one; NULL: none */
     uint32_t n_running;              /* more than one between the pages of a long read */
     bool has_ready, has_parked;      /* after requests_serve */
 };

@@ -147,7 +147,8 @@ static uint64_t next_turn_ms(const struct worker *worker, uint64_t wait_ms)
     if (wait_ms <= REQUESTS_PARKED_MS)
         return wait_ms;
     if (worker->requests.has_parked)
-        return state->merge_ms != 0 ? REQUESTS_PARKED_MS : 4 * REQUESTS_PARKED_MS;
+        return state->merge_ms != 0 || state->live.dirty != NULL ? REQUESTS_PARKED_MS
+                                                                 : 4 * REQUESTS_PARKED_MS;
     return state->is_loaded && (worker->merger.follower.is_importing || is_pruning)
                ? REQUESTS_PARKED_MS
                : wait_ms;
