@@ -205,7 +205,7 @@ static void ask_from(struct poll *poll, uint32_t question)
         return;
     const struct question *next = &questions[question];
     char *made = next->make_args != NULL ? next->make_args(poll) : NULL;
-    probe_ask(&poll->probe, next->verb, made != NULL ? made : next->args_json, clock_mono_ms());
+    probe_query(&poll->probe, next->verb, made != NULL ? made : next->args_json, clock_mono_ms());
     free(made);
 }
 

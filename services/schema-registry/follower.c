@@ -22,7 +22,7 @@ static void ask(struct follower *follower, json_t *args, bool is_current)
     char *text = json_dumps(args, JSON_COMPACT);
 
     json_decref(args);
-    probe_ask(&follower->probe, "definitions", text, clock_mono_ms());
+    probe_query(&follower->probe, "definitions", text, clock_mono_ms());
     free(text);
 }
 

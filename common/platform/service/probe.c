@@ -72,7 +72,7 @@ static enum apm_err send_question(struct probe *probe, const struct wire_query *
     return is_sent ? APM_OK : APM_ERR_UNREACHABLE;
 }
 
-void probe_ask(struct probe *probe, const char *verb, const char *args_json, uint64_t now_ms)
+void probe_query(struct probe *probe, const char *verb, const char *args_json, uint64_t now_ms)
 {
     MUST(!probe_is_asking(probe));
     probe->request++;

@@ -44,7 +44,7 @@ void probe_release(struct probe *probe);
 bool probe_is_asking(const struct probe *probe);
 
 /* None may be under way. `args_json` NULL: none. UNREACHABLE is told before this returns. */
-void probe_ask(struct probe *probe, const char *verb, const char *args_json, uint64_t now_ms);
+void probe_query(struct probe *probe, const char *verb, const char *args_json, uint64_t now_ms);
 
 /* Gives up what is over time. */
 void probe_turn(struct probe *probe, uint64_t now_ms);

@@ -118,7 +118,7 @@ static void serve_next(struct registry_relay *relay, uint64_t now_ms)
     for (uint32_t i = 0; i < VALIDATORS_MAX && !probe_is_asking(&relay->probe); i++) {
         relay->served = (relay->served + 1) % VALIDATORS_MAX;
         if (relay->waiting[relay->served].is_there)
-            probe_ask(&relay->probe, "offer", relay->waiting[relay->served].args, now_ms);
+            probe_query(&relay->probe, "offer", relay->waiting[relay->served].args, now_ms);
     }
 }
 

@@ -75,7 +75,7 @@ static void answered(void *arg, enum apm_err err, const json_t *body)
     if (asks_next != NULL) {
         const char *verb = asks_next;
         asks_next = NULL;
-        probe_ask(&probe, verb, NULL, clock_mono_ms());
+        probe_query(&probe, verb, NULL, clock_mono_ms());
     }
 }
 
@@ -132,7 +132,7 @@ static void expect_time_out(void)
 static enum apm_err ask(const char *verb)
 {
     unsigned n = n_answers;
-    probe_ask(&probe, verb, "{}", clock_mono_ms());
+    probe_query(&probe, verb, "{}", clock_mono_ms());
     wait_for(n + 1);
     return last_err;
 }
@@ -154,7 +154,7 @@ END_TEST
 START_TEST(an_answer_may_ask_on)
 {
     asks_next = "count";
-    probe_ask(&probe, "count", NULL, clock_mono_ms());
+    probe_query(&probe, "count", NULL, clock_mono_ms());
     wait_for(2);
     ck_assert_int_eq(last_n, 2);
 }
@@ -162,7 +162,7 @@ END_TEST
 
 START_TEST(silence_is_given_up)
 {
-    probe_ask(&probe, "never", "{}", ASKED_MS);
+    probe_query(&probe, "never", "{}", ASKED_MS);
     for (unsigned i = 0; i < PATIENCE_MS / 10 && n_asked == 0; i++)
         loop_turn(loop, 10);
     expect_time_out();
@@ -176,9 +176,9 @@ START_TEST(nobody_there_is_known_at_once)
 {
     ck_assert_int_eq(ask("count"), APM_OK);
     admin_destroy(&admin);
-    probe_ask(&probe, "count", "{}", ASKED_MS);
+    probe_query(&probe, "count", "{}", ASKED_MS);
     expect_time_out(); /* the connection had been good */
-    probe_ask(&probe, "count", "{}", ASKED_MS);
+    probe_query(&probe, "count", "{}", ASKED_MS);
     ck_assert(!probe_is_asking(&probe));
     ck_assert_int_eq(last_err, APM_ERR_UNREACHABLE);
     start_admin();
@@ -188,8 +188,8 @@ END_TEST
 
 START_TEST(two_at_a_time_is_our_bug)
 {
-    probe_ask(&probe, "never", NULL, clock_mono_ms());
-    probe_ask(&probe, "count", NULL, clock_mono_ms());
+    probe_query(&probe, "never", NULL, clock_mono_ms());
+    probe_query(&probe, "count", NULL, clock_mono_ms());
 }
 END_TEST
 
@@ -249,7 +249,7 @@ START_TEST(lies_are_not_answers)
     static uint8_t huge[ADMIN_FRAME_BYTES_MAX + 1];
 
     replace_by_liar();
-    probe_ask(&probe, "count", NULL, ASKED_MS);
+    probe_query(&probe, "count", NULL, ASKED_MS);
     int size = take_question(from, &request);
     reply(from, size, "garbage", 7, 0);
     reply(from, size, "", 0, 0);
