@@ -69,12 +69,23 @@ static enum feed_held why_held(void *audit, const struct wire_feed_record *recor
     return feed_roster_held(((const struct feed_audit *)audit)->roster, record);
 }
 
+/* The slots behind it are unused, and reading them would map megabytes. */
+static uint32_t end_of_slots(const struct feeds *feeds)
+{
+    const struct feed *end = feeds->slots;
+
+    for (uint32_t i = 0; i < feeds->n; i++)
+        end = feeds->by_id[i] >= end ? feeds->by_id[i] + 1 : end;
+    return (uint32_t)(end - feeds->slots);
+}
+
 static void read_on(struct feed_audit *audit, uint64_t now_ms)
 {
     const struct feeds *feeds = &audit->replicator->exchange.feeds;
     const struct store_chunk_reader reader = {audit, on_reread, why_held};
+    const uint32_t end = end_of_slots(feeds);
 
-    for (; audit->at < FEEDS_MAX; next_feed(audit)) {
+    for (; audit->at < end; next_feed(audit)) {
         const struct feed *feed = &feeds->slots[audit->at];
         if (audit->is_stale || audit->edge.tree.n < feed->floor.tree.n) {
             audit->edge = feed->floor;
@@ -84,7 +95,7 @@ static void read_on(struct feed_audit *audit, uint64_t now_ms)
         if (audit->edge.tree.n < feed->durable.size && !feed->is_frozen)
             break;
     }
-    if (audit->at == FEEDS_MAX) {
+    if (audit->at >= end) {
         audit->at = 0;
         audit->due_ms = now_ms + FEED_AUDIT_PERIOD_MS;
         return;

@@ -14,7 +14,7 @@ struct table_rows tables_raise_floor(struct tables *tables, struct floor_rule ru
         "AS used FROM feed WHERE " TELEMETRY
         ") AS f, LATERAL (SELECT * FROM feed_head WHERE feed = f.feed AND size >= f.floor AND "
         "anchored_ms > 0 ORDER BY size LIMIT 1) AS h WHERE anchored_ms <= $2::bigint AND "
-        "(anchored_ms <= $1::bigint OR used > $3::bigint) ORDER BY anchored_ms LIMIT 1),"
+        "(anchored_ms <= $1::bigint OR used > $3::bigint) ORDER BY anchored_ms, h.feed LIMIT 1),"
         " raised AS (UPDATE feed SET floor = due.size FROM due WHERE feed.feed = due.feed),"
         " passed AS (UPDATE feed_head AS h SET anchored_ms = 0 FROM due WHERE h.feed = due.feed "
         "AND h.size = due.size),"
@@ -34,7 +34,7 @@ bool tables_drop_records(struct tables *tables, struct hash *ret_feed, uint64_t 
         "WITH due AS (SELECT feed, floor, least(floor, first + $1::bigint) AS last FROM feed AS f, "
         "LATERAL (SELECT seq AS first FROM feed_record WHERE feed = f.feed ORDER BY seq LIMIT 1) "
         "AS r WHERE first <= floor AND EXISTS (SELECT 1 FROM feed_head WHERE feed = f.feed AND "
-        "size = floor AND anchored_ms = 0) LIMIT 1),"
+        "size = floor AND anchored_ms = 0) ORDER BY feed LIMIT 1),"
         " records AS (DELETE FROM feed_record WHERE feed = (SELECT feed FROM due) AND seq <= "
         "(SELECT last FROM due) RETURNING octet_length(record) AS n),"
         " heads AS (DELETE FROM feed_head WHERE feed = (SELECT feed FROM due) AND size <= (SELECT "

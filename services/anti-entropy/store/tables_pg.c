@@ -445,7 +445,8 @@ struct table_rows tables_put_conflicts(struct tables *tables, const struct table
         "WITH put AS (INSERT INTO feed_conflict SELECT DISTINCT ON (bucket) bucket, key, number, "
         "entry FROM " ROWS
         " WHERE NOT EXISTS (SELECT 1 FROM feed_record WHERE replaces = bucket OFFSET 0) ORDER BY "
-        "bucket, leaf DESC ON CONFLICT (branch) DO UPDATE SET lost_ms = excluded.lost_ms, entry = "
+        "bucket, leaf DESC, number DESC, entry DESC ON CONFLICT (branch) DO UPDATE SET lost_ms = "
+        "excluded.lost_ms, entry = "
         "excluded.entry WHERE feed_conflict.lost_ms <= excluded.lost_ms RETURNING *) SELECT "
         "object, entry FROM put WHERE NOT EXISTS (SELECT 1 FROM feed_conflict WHERE branch = "
         "put.branch OFFSET 0)";
