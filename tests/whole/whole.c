@@ -24,6 +24,7 @@ static const char usage[] =
     "  --messages      also prints every message\n"
     "  --counts        prints how often each fault, result and log event occurred\n"
     "  --only A,B      uses just these workloads, faults, changes and features\n"
+    "  --with A        gives every seed this feature, such as observations\n"
     "  --record FILE   appends the SQL statements of some nodes, for `contract`\n";
 
 struct options {
@@ -61,6 +62,8 @@ static bool read_options(char **word, struct options *options)
             options->shows_counts = true;
         else if (strcmp(*word, "--only") == 0)
             is_good = (run.only = *++word) != NULL;
+        else if (strcmp(*word, "--with") == 0)
+            is_good = (run.with = *++word) != NULL;
         else if (strcmp(*word, "--trace") == 0)
             trace_level = TRACE_EVENTS;
         else if (strcmp(*word, "--messages") == 0)
@@ -78,6 +81,7 @@ static _Noreturn void simulate(uint64_t seed, struct totals *totals)
     (void)prlimit(0, RLIMIT_CPU, &(struct rlimit){SEED_SECONDS_MAX, SEED_SECONDS_MAX + 1}, NULL);
     environ = no_variables;
     crypto_use_run_rng();
+    run.seed = seed;
     trace_begin(seed, totals);
     (void)job_start(process_new(host_new("admin")), run_main, NULL);
     jobs_run();

@@ -138,6 +138,8 @@ static uint64_t stamp_ms(const struct obs_item *item)
 /* While the validators change, both sets are believed, and f is that of the smaller one. */
 static uint64_t earlier_validators(const struct question *q, uint32_t number)
 {
+    if (number == 1 && q->model->founders != 0)
+        return q->model->founders;
     return stage_at(q, number > 1 ? number - 1 : 1)->validators;
 }
 

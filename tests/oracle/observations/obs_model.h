@@ -69,6 +69,7 @@ struct obs_model {
     struct obs_item *items;
     struct obs_claim *claims;
     uint32_t n_items, n_claims;
+    uint64_t founders; /* the validators before the first stage; 0: those of that stage */
 };
 
 /* These copy the bytes of all spans. */

@@ -6,6 +6,7 @@
 #include "common/pure/cert/cert.h"
 #include "services/consensus/replica/replica.h"
 #include "tests/oracle/compare.h"
+#include "tests/whole/checkers/feeds.h"
 #include "tests/whole/checkers/history.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
@@ -162,6 +163,8 @@ static void add_block(const struct replica *replica, const struct replica_block 
     }
     EACH (change, model->changes)
         add_change(change);
+    if (run.has_observations)
+        note_ledger(model, block->bundles, block->n_bundles);
 }
 
 static void note_block(const struct replica *replica, const struct replica_block *block,

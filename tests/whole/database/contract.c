@@ -20,8 +20,8 @@
 static struct pg instance;
 static PGconn *conn;
 static struct tables *tables;
-static uint32_t n_uses[2][STATEMENTS_MAX], n_compared;
-static const struct sql_statement *const lists[] = {sql_reads, sql_writes};
+static uint32_t n_uses[4][STATEMENTS_MAX], n_compared;
+static const struct sql_statement *const lists[] = {sql_reads, sql_writes, sql_feeds, sql_merged};
 
 static _Noreturn void fail_at(const char *what, const char *text)
 {
@@ -83,6 +83,14 @@ static bool is_same_row(const struct tuple *ours, const PGresult *theirs, int ro
     return is_same;
 }
 
+static bool has_row(const struct tuple *ours, const PGresult *theirs, int row, unsigned traits)
+{
+    for (int i = 0; (traits & SQL_TIES) != 0 && i < PQntuples(theirs); i++)
+        if (is_same_row(ours, theirs, i, traits))
+            return true;
+    return is_same_row(ours, theirs, row, traits);
+}
+
 static void compare_tables(const char *after)
 {
 #define WHOLE_TABLE(name, table, n_key, columns)                                                   \
@@ -118,7 +126,7 @@ static bool compare_answers(const char *text, const struct tuple *params)
                           ours.n_changed != strtoull(PQcmdTuples(theirs), NULL, 10)))
         fail_at("another number of rows", text);
     for (uint32_t i = 0; i < ours.n_rows; i++)
-        if (!is_same_row(&ours.rows[i], theirs, (int)i, statement->traits))
+        if (!has_row(&ours.rows[i], theirs, (int)i, statement->traits))
             fail_at("another row", text);
     free(ours.rows);
     PQclear(theirs);
@@ -213,7 +221,7 @@ int main(int argc, char **argv)
             begin_database();
         } else if (strcmp(text, "COMMIT") == 0) {
             command("COMMIT; BEGIN");
-            tables_commit(tables);
+            tables_keep(tables);
         } else if (strcmp(text, "ROLLBACK") == 0) {
             command("ROLLBACK; BEGIN");
             tables_roll_back(tables, NULL);
@@ -224,7 +232,7 @@ int main(int argc, char **argv)
     (void)fclose(file);
     for (size_t list = 0; list < N_ELEMENTS(lists); list++)
         for (size_t i = 0; lists[list][i].part != NULL; i++)
-            if (n_uses[list][i] == 0)
+            if (n_uses[list][i] == 0 && (lists[list][i].traits & SQL_RARE) == 0)
                 fail_at("no seed has sent", lists[list][i].part);
     pg_destroy(&instance);
     printf("%u statements give the same results in PostgreSQL\n1 passed, 0 failed\n", n_compared);

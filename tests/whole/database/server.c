@@ -5,17 +5,25 @@
 #include "common/platform/db/migrate.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "tests/whole/checkers/feeds.h"
 #include "tests/whole/checkers/retention.h"
 #include "tests/whole/database/server.h"
 #include "tests/whole/system/disk.h"
 
 #define DISK_FULL "53100"
+/* What anti-entropy's statements take, beside their round trips. */
+#define STATEMENT_US 300u
+#define ROW_READ_US 4u
+#define ROW_WRITTEN_US 20u
 
 struct backend {
     struct server *server;
     int fd;
     bool has_begun;  /* a transaction, with BEGIN */
     bool has_failed; /* that transaction, or the present pipeline */
+    bool is_of_anti_entropy;
+    bool is_asynchronous, must_sync; /* the session's commits; the present transaction */
+    struct undo *undo; /* outside GROUP_LEDGER, whose changes are in the tables' own list */
 };
 
 static struct server servers[HOSTS_MAX];
@@ -51,15 +59,58 @@ void servers_save_recordings(FILE *file)
 
 /* ---- transactions ---- */
 
+static void settle(struct server *server, struct undo **undo, bool commits)
+{
+    struct undo *of_ledger = server->tables->undo;
+
+    server->tables->undo = *undo;
+    if (commits)
+        tables_keep(server->tables);
+    tables_roll_back(server->tables, NULL);
+    server->tables->undo = of_ledger;
+    *undo = NULL;
+}
+
+/* Rolls back what it has not committed in anti-entropy's tables. */
+static void release_groups(struct backend *backend)
+{
+    struct server *server = backend->server;
+
+    settle(server, &backend->undo, false);
+    for (enum table_group group = GROUP_FEEDS; group < GROUPS; group++) {
+        if (server->owners[group] != backend)
+            continue;
+        server->owners[group] = NULL;
+        jobs_wake(server);
+    }
+}
+
+static void commit_observations(struct backend *backend)
+{
+    struct server *server = backend->server;
+    const bool syncs = !backend->is_asynchronous || backend->must_sync;
+
+    if (syncs)
+        disk_await_sync(this_host()->disk);
+    server->unsynced = tables_join_undo(backend->undo, server->unsynced);
+    backend->undo = NULL;
+    if (syncs)
+        settle(server, &server->unsynced, true);
+    if (server->owners[GROUP_FEEDS] == backend)
+        note_stored_feeds(server->tables);
+    release_groups(backend);
+    disk_before_write(this_host()->disk);
+}
+
 static void end_transaction(struct server *server, bool commits)
 {
     if (server->tables->undo != NULL || !commits)
         record(server, commits ? "COMMIT" : "ROLLBACK", NULL);
     if (commits)
-        tables_commit(server->tables);
+        tables_keep(server->tables);
     tables_roll_back(server->tables, NULL);
     server->highest_floor = most(server->highest_floor, tables_last(server->tables, T_FLOOR));
-    server->transaction_owner = NULL;
+    server->owners[GROUP_LEDGER] = NULL;
     jobs_wake(server);
 }
 
@@ -67,7 +118,10 @@ static void finish(struct backend *backend)
 {
     struct server *server = backend->server;
 
-    if (server->transaction_owner == backend) {
+    if (backend->undo != NULL && !backend->has_failed)
+        commit_observations(backend);
+    release_groups(backend);
+    if (server->owners[GROUP_LEDGER] == backend) {
         const bool writes = server->tables->undo != NULL && !backend->has_failed;
         if (writes)
             disk_await_sync(this_host()->disk);
@@ -75,7 +129,7 @@ static void finish(struct backend *backend)
         if (writes)
             disk_before_write(this_host()->disk);
     }
-    backend->has_begun = backend->has_failed = false;
+    backend->has_begun = backend->has_failed = backend->must_sync = false;
 }
 
 static void recover_if_crashed(struct server *server)
@@ -83,7 +137,11 @@ static void recover_if_crashed(struct server *server)
     if (server->process == NULL || !server->process->is_over)
         return;
     end_transaction(server, false);
-    server->lock_owner = NULL;
+    for (enum table_group group = GROUP_FEEDS; group < GROUPS; group++)
+        if (server->owners[group] != NULL)
+            release_groups(server->owners[group]);
+    settle(server, &server->unsynced, false);
+    server->lock_owners[0] = server->lock_owners[1] = NULL;
     server->process = NULL;
 }
 
@@ -109,21 +167,13 @@ static bool take_room(struct server *server, const struct sql_statement *stateme
     return true;
 }
 
-static void run_on_tables(struct backend *backend, const struct sql_request *request,
-                          struct sql_result *ret_result)
+static void run_on_ledger(struct backend *backend, const struct sql_statement *statement,
+                          const struct sql_request *request, struct sql_result *ret_result)
 {
-    const struct sql_statement *statement = sql_find(request->text);
     struct server *server = backend->server;
 
-    if (statement == NULL)
-        violation("the simulator", "tests/whole/database lacks the statement %s", request->text);
-    while (server->transaction_owner != NULL && server->transaction_owner != backend)
-        job_wait(server, NEVER);
-    server->transaction_owner = backend;
+    server->owners[GROUP_LEDGER] = backend;
     const struct undo *before = server->tables->undo;
-    if (server->recording != NULL && trace_count("sql", statement->part) == 1)
-        server->has_news = true;
-    record(server, request->text, &request->params);
     const uint64_t floor = tables_last(server->tables, T_FLOOR);
     const uint32_t n_rows = server->tables->of[statement->table].n;
     *ret_result = sql_run(server->tables, statement, &request->params);
@@ -138,6 +188,54 @@ static void run_on_tables(struct backend *backend, const struct sql_request *req
     if (request->wants_text && ret_result->n_rows == 1)
         ret_result->rows->at[0] =
             log_text(mem_printf("%" PRIu64, cell_number(ret_result->rows->at[0])));
+}
+
+static enum table_group group_of(const struct sql_statement *statement)
+{
+    return statement->table >= T_ENTRY        ? GROUP_MERGED
+           : statement->table >= T_FEED_FENCE ? GROUP_FEEDS
+                                              : GROUP_LEDGER;
+}
+
+/* Here only a write keeps other sessions away, and each row takes time. */
+static void run_on_observations(struct backend *backend, const struct sql_statement *statement,
+                                const struct sql_request *request, struct sql_result *ret_result)
+{
+    struct tables *tables = backend->server->tables;
+    struct undo *of_ledger = tables->undo;
+    const uint64_t n_before = tables->n_changes;
+
+    tables->undo = backend->undo;
+    *ret_result = sql_run(tables, statement, &request->params);
+    backend->undo = tables->undo;
+    tables->undo = of_ledger;
+    const uint64_t n_written = tables->n_changes - n_before;
+    if (n_written > 0)
+        backend->server->owners[group_of(statement)] = backend;
+    if (n_written > 0 && true_us < this_host()->disk->full_until_us)
+        ret_result->error = DISK_FULL;
+    if (trace_level == TRACE_MESSAGES)
+        trace("reads %u rows and writes %" PRIu64 ": %s", ret_result->n_rows, n_written,
+              statement->part);
+    job_sleep(STATEMENT_US + ROW_READ_US * ret_result->n_rows + ROW_WRITTEN_US * n_written);
+}
+
+static void run_on_tables(struct backend *backend, const struct sql_request *request,
+                          struct sql_result *ret_result)
+{
+    const struct sql_statement *statement = sql_find(request->text);
+    struct server *server = backend->server;
+
+    if (statement == NULL)
+        violation("the simulator", "tests/whole/database lacks the statement %s", request->text);
+    const enum table_group group = group_of(statement);
+    while (server->owners[group] != NULL && server->owners[group] != backend)
+        job_wait(server, NEVER);
+    if (server->recording != NULL && trace_count("sql", statement->part) == 1)
+        server->has_news = true;
+    record(server, request->text, &request->params);
+    (group == GROUP_LEDGER ? run_on_ledger : run_on_observations)(backend, statement, request,
+                                                                  ret_result);
 }
 
 static bool begins(const char *text, const char *start)
@@ -165,11 +263,17 @@ static bool run_on_session(struct backend *backend, const char *text, struct pg_
     } else if (begins(text, "SELECT coalesce(max(version), 0)")) {
         sql_emit(&call, TUPLE(log_text(mem_printf("%u", (unsigned)n_migrations))));
     } else if (begins(text, "SELECT pg_try_advisory_lock(")) {
-        if (server->lock_owner == NULL)
-            server->lock_owner = backend;
-        sql_emit(&call, TUPLE(log_text(server->lock_owner == backend ? "t" : "f")));
+        const struct backend **owner = &server->lock_owners[backend->is_of_anti_entropy];
+        *owner = *owner != NULL ? *owner : backend;
+        sql_emit(&call, TUPLE(log_text(*owner == backend ? "t" : "f")));
+    } else if (strstr(text, "pg_blocking_pids(") != NULL) {
+        sql_emit(&call, TUPLE(NULL_CELL));
+    } else if (begins(text, "SET LOCAL synchronous_commit = on")) {
+        backend->must_sync = true;
+    } else if (begins(text, "SET ")) {
+        backend->is_asynchronous |= strstr(text, "synchronous_commit = off") != NULL;
     } else {
-        return begins(text, "SET ") || begins(text, "VACUUM ") || begins(text, "CLOSE ALL") ||
+        return begins(text, "VACUUM ") || begins(text, "CLOSE ALL") ||
                begins(text, "SELECT octet_length(repeat(");
     }
     result->sql = call.result;
@@ -231,8 +335,8 @@ static void *serve(void *argument)
     }
     backend->has_failed = true;
     finish(backend);
-    if (server->lock_owner == backend)
-        server->lock_owner = NULL;
+    if (server->lock_owners[backend->is_of_anti_entropy] == backend)
+        server->lock_owners[backend->is_of_anti_entropy] = NULL;
     (void)close(backend->fd);
     return NULL;
 }
@@ -251,6 +355,7 @@ struct descriptor *server_connect(void)
     struct descriptor *socket = descriptor_new_pair();
     struct backend *backend = mem_new(1, sizeof(*backend));
     backend->server = server;
+    backend->is_of_anti_entropy = this_job->process->is_anti_entropy;
     backend->fd = descriptor_install(server->process, socket->peer);
     (void)job_start(server->process, serve, backend);
     return socket;
@@ -266,6 +371,7 @@ void server_crash(struct server *server)
 void server_wipe(struct server *server)
 {
     server_crash(server);
+    server->n_wipes += server->tables != NULL;
     server->tables = tables_new();
     server->room_bytes = AMPLE_ROOM;
     record(server, SQL_NEW_DATABASE, NULL);
@@ -275,4 +381,12 @@ const struct tables *server_committed(struct server *server)
 {
     recover_if_crashed(server);
     return server->tables->undo == NULL ? server->tables : NULL;
+}
+
+const struct tables *server_observations(struct server *server)
+{
+    recover_if_crashed(server);
+    return server->owners[GROUP_FEEDS] == NULL && server->owners[GROUP_MERGED] == NULL
+               ? server->tables
+               : NULL;
 }

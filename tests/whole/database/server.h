@@ -1,7 +1,7 @@
 /*
  * server - a host's simulated PostgreSQL: a process with a job for each session.
  *
- * Transactions run one at a time. libpq.c is the other end of a session.
+ * Each group of tables has one transaction at a time. libpq.c is the other end of a session.
  */
 #ifndef APM2_WHOLE_SERVER_H
 #define APM2_WHOLE_SERVER_H
@@ -14,6 +14,8 @@
 #define SERVER_PID 7
 #define AMPLE_ROOM (UINT64_MAX / 2)
 
+enum table_group { GROUP_LEDGER, GROUP_FEEDS, GROUP_MERGED, GROUPS };
+
 struct server {
     struct tables *tables;
     struct process *process;
@@ -22,7 +24,10 @@ struct server {
     uint64_t room_bytes;    /* for new rows and the reserve */
     bool has_refused;       /* a row for lack of that room, since its operator last looked */
     uint64_t highest_floor; /* that any of its databases has had */
-    const struct backend *transaction_owner, *lock_owner;
+    uint32_t n_wipes;
+    struct backend *owners[GROUPS];
+    const struct backend *lock_owners[2]; /* of consensus and of anti-entropy */
+    struct undo *unsynced;                /* of asynchronous commits, which a crash loses */
 
     FILE *recording; /* into `recorded`; or NULL */
     char *recorded;
@@ -58,6 +63,8 @@ uint64_t server_reserved(const struct server *server);
 void server_crash(struct server *server);
 /* The rows, or NULL while a transaction is open. */
 const struct tables *server_committed(struct server *server);
+/* The same for the tables of anti-entropy. */
+const struct tables *server_observations(struct server *server);
 /* To the server of this host. NULL: it is down. */
 struct descriptor *server_connect(void);
 

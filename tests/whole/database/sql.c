@@ -1,6 +1,10 @@
+#include <stdlib.h>
+
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "tests/whole/database/sql.h"
+
+const struct tuple sql_nulls = {.n = CELLS_MAX};
 
 static const struct sql_statement *find_in(const struct sql_statement *row, const char *text)
 {
@@ -13,6 +17,11 @@ static const struct sql_statement *find_in(const struct sql_statement *row, cons
 
 const struct sql_statement *sql_find(const char *text)
 {
+    if (strstr(text, " feed") != NULL || strstr(text, "'feed") != NULL ||
+        strstr(text, "'apm2-anti-entropy'") != NULL) {
+        const struct sql_statement *found = find_in(sql_merged, text);
+        return found != NULL ? found : find_in(sql_feeds, text);
+    }
     return find_in(strncmp(text, "SELECT", strlen("SELECT")) == 0 ? sql_reads : sql_writes, text);
 }
 
@@ -23,7 +32,8 @@ struct sql_result sql_run(struct tables *tables, const struct sql_statement *sta
 
     memcpy(&call.p[1], params->at, sizeof(params->at));
     if ((statement->traits & SQL_FENCED) == 0 ||
-        sql_number(&call, 1) == tables_last(tables, T_FENCE))
+        sql_number(&call, 1) ==
+            tables_last(tables, statement->table >= T_FEED_FENCE ? T_FEED_FENCE : T_FENCE))
         statement->run(&call);
     return call.result;
 }
@@ -32,9 +42,91 @@ void sql_emit(struct sql_call *call, const struct tuple *row)
 {
     struct sql_result *result = &call->result;
 
-    result->rows = mem_resize(result->rows, (result->n_rows + 1) * sizeof(*row));
+    if ((result->n_rows & (result->n_rows - 1)) == 0)
+        result->rows = mem_resize(result->rows, (2 * result->n_rows + 1) * sizeof(*row));
     result->rows[result->n_rows++] = *row;
     result->n_changed++;
+}
+
+bool sql_emit_on_page(struct sql_call *call, const struct tuple *row)
+{
+    sql_emit(call, row);
+    call->page_bytes += row->at[1].size;
+    return call->result.n_rows < 512 && call->page_bytes < 262144;
+}
+
+static int by_first_cell(const void *a, const void *b)
+{
+    return cells_cmp(((const struct tuple *)a)->at, ((const struct tuple *)b)->at, 1);
+}
+
+void sql_keep_distinct(struct sql_call *call, uint64_t limit)
+{
+    struct tuple *rows = call->result.rows;
+    uint32_t n = 0;
+
+    if (rows == NULL)
+        return;
+    qsort(rows, call->result.n_rows, sizeof(*rows), by_first_cell);
+    for (uint32_t i = 0; i < call->result.n_rows && n < limit; i++)
+        if (n == 0 || by_first_cell(&rows[n - 1], &rows[i]) != 0)
+            rows[n++] = rows[i];
+    call->result.n_changed = call->result.n_rows = n;
+}
+
+static int by_last_cell_descending(const void *left, const void *right)
+{
+    const struct tuple *a = left, *b = right;
+
+    return cells_cmp(&b->at[b->n - 1], &a->at[a->n - 1], 1);
+}
+
+void sql_keep_highest(struct sql_call *call, uint64_t limit)
+{
+    struct tuple *rows = call->result.rows;
+    uint32_t n = 0;
+
+    if (rows == NULL)
+        return;
+    qsort(rows, call->result.n_rows, sizeof(*rows), by_last_cell_descending);
+    while (n < call->result.n_rows && n < limit)
+        rows[n++].n--;
+    call->result.n_changed = call->result.n_rows = n;
+}
+
+void sql_put(struct sql_call *call, const struct tuple *row)
+{
+    tables_store(call->tables, call->statement->table, row);
+    call->result.n_changed++;
+}
+
+void sql_delete(struct sql_call *call, const struct tuple *row)
+{
+    tables_delete(call->tables, call->statement->table, row);
+    call->result.n_changed++;
+}
+
+const struct tuple *sql_set(struct sql_call *call, enum sql_table table, const struct tuple *row,
+                            uint32_t column, struct span cell)
+{
+    struct tuple changed = *row;
+
+    changed.at[column] = cell;
+    tables_store(call->tables, table, &changed);
+    return tables_find(call->tables, table, changed.at);
+}
+
+const struct span *sql_join(const struct sql_call *call, enum sql_table table,
+                            const struct span *key)
+{
+    const struct tuple *row = tables_find(call->tables, table, key);
+
+    return (row != NULL ? row : &sql_nulls)->at;
+}
+
+enum sql_table sql_fence_of(const struct sql_call *call)
+{
+    return span_eq(call->p[1], TEXT_CELL("apm2-anti-entropy")) ? T_FEED_FENCE : T_FENCE;
 }
 
 bool sql_is_on_chain(const struct tables *tables, const struct tuple *state)

@@ -1,20 +1,9 @@
 /* The statements that only read. */
 #include "tests/whole/database/sql.h"
 
-static const struct tuple nulls = {.n = CELLS_MAX};
-
 static const struct tuples *rows_of(const struct sql_call *call)
 {
     return &call->tables->of[call->statement->table];
-}
-
-/* As a LEFT JOIN finds it. */
-static const struct span *joined(const struct sql_call *call, enum sql_table table,
-                                 const struct span *key)
-{
-    const struct tuple *row = tables_find(call->tables, table, key);
-
-    return (row != NULL ? row : &nulls)->at;
 }
 
 /* ---- single rows ---- */
@@ -30,9 +19,14 @@ static void get_last_number(struct sql_call *call)
     sql_emit(call, TUPLE(cell_of(tables_last(call->tables, call->statement->table))));
 }
 
+static void get_fence(struct sql_call *call)
+{
+    sql_emit(call, TUPLE(cell_of(tables_last(call->tables, sql_fence_of(call)))));
+}
+
 static void wait_out(struct sql_call *call)
 {
-    const struct span journal = joined(call, T_FENCE, NULL)[1];
+    const struct span journal = sql_join(call, T_FENCE, NULL)[1];
 
     if (journal.data == NULL)
         return;
@@ -43,7 +37,7 @@ static void wait_out(struct sql_call *call)
 static void get_floor(struct sql_call *call)
 {
     sql_emit(call,
-             TUPLE(cell_of(tables_last(call->tables, T_FLOOR)), joined(call, T_FLOOR, NULL)[1]));
+             TUPLE(cell_of(tables_last(call->tables, T_FLOOR)), sql_join(call, T_FLOOR, NULL)[1]));
 }
 
 static void has_floor_view(struct sql_call *call)
@@ -63,17 +57,17 @@ static void get_reserve_bytes(struct sql_call *call)
 
 static void find_bundle(struct sql_call *call)
 {
-    const struct span *place = joined(call, T_BUNDLE, &call->p[1]);
+    const struct span *place = sql_join(call, T_BUNDLE, &call->p[1]);
 
-    if (place != nulls.at)
+    if (place != sql_nulls.at)
         sql_emit(call, TUPLE(place[1], place[2]));
 }
 
 static void get_committed(struct sql_call *call)
 {
-    const struct span *c = joined(call, T_COMMITTED, &call->p[1]);
+    const struct span *c = sql_join(call, T_COMMITTED, &call->p[1]);
 
-    if (c != nulls.at)
+    if (c != sql_nulls.at)
         sql_emit(call, TUPLE(c[C_BLOCK], c[C_STATE_ROOT], c[C_PROOF]));
 }
 
@@ -95,8 +89,8 @@ static void emit_range(struct sql_call *call, bool is_outline)
         const struct span *c = rows_of(call)->list[i]->at;
         const uint64_t height = cell_number(c[C_HEIGHT]);
         const struct span *b =
-            height >= first && height < end ? joined(call, T_BLOCK, &c[C_BLOCK]) : nulls.at;
-        if (b == nulls.at)
+            height >= first && height < end ? sql_join(call, T_BLOCK, &c[C_BLOCK]) : sql_nulls.at;
+        if (b == sql_nulls.at)
             continue;
         struct tuple row = block_row(b, c);
         bytes += is_outline ? b[B_PROPOSAL].size : cell_number(b[B_N_BYTES]) + c[C_OUTCOMES].size;
@@ -119,14 +113,32 @@ static void get_outline(struct sql_call *call)
     emit_range(call, true);
 }
 
+/* As anti-entropy reads them for a peer. */
+static void get_served_range(struct sql_call *call)
+{
+    uint64_t bytes = 0;
+
+    if (sql_number(call, 1) <= tables_last(call->tables, T_FLOOR))
+        return;
+    for (uint32_t i = tables_place(call->tables, T_COMMITTED, &call->p[1]);
+         i < rows_of(call)->n && call->result.n_rows < sql_number(call, 2); i++) {
+        const struct span *c = rows_of(call)->list[i]->at,
+                          *b = sql_join(call, T_BLOCK, &c[C_BLOCK]);
+        bytes += cell_number(b[B_N_BYTES]);
+        if (b != sql_nulls.at && (bytes <= sql_number(call, 3) || call->result.n_rows == 0))
+            sql_emit(call,
+                     TUPLE(c[C_HEIGHT], b[B_PROPOSAL], b[B_N_BUNDLES], b[B_BUNDLES], c[C_PROOF]));
+    }
+}
+
 static void get_block(struct sql_call *call)
 {
-    const struct span *b = joined(call, T_BLOCK, &call->p[1]);
+    const struct span *b = sql_join(call, T_BLOCK, &call->p[1]);
 
-    if (b == nulls.at)
+    if (b == sql_nulls.at)
         return;
-    const struct span *c = joined(call, T_COMMITTED, &b[B_HEIGHT]);
-    const struct tuple row = block_row(b, span_eq(c[C_BLOCK], b[B_ID]) ? c : nulls.at);
+    const struct span *c = sql_join(call, T_COMMITTED, &b[B_HEIGHT]);
+    const struct tuple row = block_row(b, span_eq(c[C_BLOCK], b[B_ID]) ? c : sql_nulls.at);
     sql_emit(call, &row);
 }
 
@@ -161,14 +173,15 @@ static void scan_blocks(struct sql_call *call)
 
     for (uint32_t i = 0; i < rows_of(call)->n && call->result.n_rows < 512 && bytes < 4 * MIB;
          i++) {
-        const struct span *c = rows_of(call)->list[i]->at, *b = joined(call, T_BLOCK, &c[C_BLOCK]);
+        const struct span *c = rows_of(call)->list[i]->at,
+                          *b = sql_join(call, T_BLOCK, &c[C_BLOCK]);
         if (cell_number(c[C_HEIGHT]) <= sql_number(call, 1))
             continue;
         sql_emit(call, TUPLE(c[C_HEIGHT], c[C_BLOCK], b[B_PROPOSAL], b[B_N_BUNDLES], b[B_BUNDLES],
                              c[C_PROOF], c[C_OUTCOMES], c[C_STATE_ROOT], c[C_AUTHORITY_ROOT],
                              c[C_LEDGER_ROOT], b[B_HEIGHT], b[B_PARENT], b[B_EPOCH], b[B_TERM],
                              b[B_SEQ], b[B_N_BYTES], c[C_TIME]));
-        bytes += b != nulls.at ? cell_number(b[B_N_BYTES]) : 4 * MIB;
+        bytes += b != sql_nulls.at ? cell_number(b[B_N_BYTES]) : 4 * MIB;
     }
 }
 
@@ -183,7 +196,7 @@ static const struct span *last_segment(const struct sql_call *call, struct span 
         if (cell_number(g[column]) <= sql_number(call, 2) && span_eq(g[G_SPACE], space))
             return g;
     }
-    return nulls.at;
+    return sql_nulls.at;
 }
 
 static void find_record(struct sql_call *call)
@@ -197,7 +210,7 @@ static void find_record(struct sql_call *call)
 
 static void get_heads(struct sql_call *call)
 {
-    const struct span *c = joined(call, T_COMMITTED, &call->p[2]);
+    const struct span *c = sql_join(call, T_COMMITTED, &call->p[2]);
     struct span space;
 
     for (size_t cursor = 0; cell_next(call->p[1], &cursor, &space);) {
@@ -243,7 +256,7 @@ static void get_names(struct sql_call *call)
         const uint64_t bucket = cell_number(run[I_BUCKET]);
         if (cell_number(run[I_HEIGHT]) < sql_number(call, 1) ||
             !has_number_in(call->p[2], bucket, bucket) ||
-            !span_eq(joined(call, T_COMMITTED, &run[I_HEIGHT])[C_BLOCK], run[I_BLOCK]))
+            !span_eq(sql_join(call, T_COMMITTED, &run[I_HEIGHT])[C_BLOCK], run[I_BLOCK]))
             continue;
         sql_emit(call, TUPLE(run[I_FIRST], run[I_HEIGHT], run[I_POSTINGS]));
         bytes += run[I_POSTINGS].size;
@@ -273,11 +286,12 @@ static void get_picked(struct sql_call *call)
         if (!is_picked(call, i))
             continue;
         const struct span *g = rows_of(call)->list[i]->at;
-        const struct span *c = joined(call, T_COMMITTED, &g[G_HEIGHT]);
-        const struct span *b = c != nulls.at ? joined(call, T_BLOCK, &c[C_BLOCK]) : nulls.at;
-        struct tuple row = block_row(b, b != nulls.at ? c : nulls.at);
+        const struct span *c = sql_join(call, T_COMMITTED, &g[G_HEIGHT]);
+        const struct span *b =
+            c != sql_nulls.at ? sql_join(call, T_BLOCK, &c[C_BLOCK]) : sql_nulls.at;
+        struct tuple row = block_row(b, b != sql_nulls.at ? c : sql_nulls.at);
         row.at[row.n++] = g[G_FIRST];
-        bytes += b != nulls.at ? cell_number(b[B_N_BYTES]) + c[C_OUTCOMES].size : 0;
+        bytes += b != sql_nulls.at ? cell_number(b[B_N_BYTES]) + c[C_OUTCOMES].size : 0;
         if (bytes <= sql_number(call, 3) || call->result.n_rows == 0)
             sql_emit(call, &row);
     }
@@ -303,9 +317,9 @@ static void get_base_height(struct sql_call *call)
 
 static void get_piece(struct sql_call *call)
 {
-    const struct span *piece = joined(call, T_PIECE, &call->p[1]);
+    const struct span *piece = sql_join(call, T_PIECE, &call->p[1]);
 
-    if (piece != nulls.at)
+    if (piece != sql_nulls.at)
         sql_emit(call, TUPLE(piece[2]));
 }
 
@@ -323,9 +337,9 @@ static void get_anchor(struct sql_call *call)
 
 static bool is_old(const struct sql_call *call, const struct span *height)
 {
-    const struct span *c = joined(call, T_COMMITTED, height);
+    const struct span *c = sql_join(call, T_COMMITTED, height);
 
-    return c != nulls.at && cell_number(c[C_TIME]) <= sql_number(call, 2);
+    return c != sql_nulls.at && cell_number(c[C_TIME]) <= sql_number(call, 2);
 }
 
 static void count_old(struct sql_call *call)
@@ -370,7 +384,7 @@ static void sum_bytes(struct sql_call *call)
             cell_number(c[C_HEIGHT]) > sql_number(call, 2))
             continue;
         last = c[C_HEIGHT];
-        bytes += bytes_of_block(joined(call, T_BLOCK, &c[C_BLOCK]), c);
+        bytes += bytes_of_block(sql_join(call, T_BLOCK, &c[C_BLOCK]), c);
     }
     sql_emit(call, TUPLE(last, bytes > 0 ? cell_of(bytes) : NULL_CELL));
 }
@@ -381,7 +395,8 @@ static void get_blocks_to_delete(struct sql_call *call)
 
     for (uint32_t i = 0; i < rows_of(call)->n && call->result.n_rows < 512 && bytes < 2 * MIB;
          i++) {
-        const struct span *c = rows_of(call)->list[i]->at, *b = joined(call, T_BLOCK, &c[C_BLOCK]);
+        const struct span *c = rows_of(call)->list[i]->at,
+                          *b = sql_join(call, T_BLOCK, &c[C_BLOCK]);
         if (cell_number(c[C_HEIGHT]) <= sql_number(call, 1) ||
             cell_number(c[C_HEIGHT]) >= sql_number(call, 2))
             continue;
@@ -391,7 +406,7 @@ static void get_blocks_to_delete(struct sql_call *call)
 }
 
 const struct sql_statement sql_reads[] = {
-    {"^SELECT epoch FROM fence WHERE service = $1", get_last_number, T_FENCE, 0},
+    {"^SELECT epoch FROM fence WHERE service = $1", get_fence, T_FENCE, 0},
     {"^SELECT epoch FROM fence WHERE service = '", get_last_number, T_FENCE, SQL_FENCED},
     {"^SELECT pg_sleep(", wait_out, T_FENCE, 0},
     {"^SELECT chain FROM chain", get_only_row, T_CHAIN, 0},
@@ -407,6 +422,8 @@ const struct sql_statement sql_reads[] = {
     {"^SELECT block, state_root, proof", get_committed, T_COMMITTED, 0},
     {"sum(b.n_bytes + octet_length(c.outcomes))", get_range, T_COMMITTED, 0},
     {"sum(octet_length(b.proposal))", get_outline, T_COMMITTED, 0},
+    {"^SELECT height, proposal, n_bundles, bundles, proof", get_served_range, T_COMMITTED,
+     SQL_RARE},
     {"WHERE b.id = $1", get_block, T_BLOCK, 0},
     {"ORDER BY b.epoch, b.term", get_uncommitted, T_BLOCK, 0},
     {"AS counted WHERE before IS NULL", scan_blocks, T_COMMITTED, 0},

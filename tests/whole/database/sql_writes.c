@@ -10,12 +10,6 @@ static const uint32_t widths[T_END] = {
     [T_SEGMENT] = 6, [T_BUNDLE] = 3, [T_EPOCH] = 2,  [T_STATE] = 5,
     [T_BASE] = 6,    [T_PIECE] = 3,  [T_ANCHOR] = 2, [T_FLOOR] = 2};
 
-static void put(struct sql_call *call, const struct tuple *row)
-{
-    tables_put(call->tables, call->statement->table, row);
-    call->result.n_changed++;
-}
-
 static const struct tuple *find(const struct sql_call *call, const struct span *key)
 {
     return tables_find(call->tables, call->statement->table, key);
@@ -39,7 +33,7 @@ static void upsert(struct sql_call *call)
     struct tuple row = {.n = widths[call->statement->table]};
 
     memcpy(row.at, &call->p[2], row.n * sizeof(*row.at));
-    put(call, &row);
+    sql_put(call, &row);
 }
 
 static void insert_if_new(struct sql_call *call)
@@ -50,15 +44,16 @@ static void insert_if_new(struct sql_call *call)
 
 static void take_fence(struct sql_call *call)
 {
-    const struct span epoch = cell_of(tables_last(call->tables, T_FENCE) + 1);
+    const enum sql_table table = sql_fence_of(call);
+    const struct span epoch = cell_of(tables_last(call->tables, table) + 1);
 
-    tables_put(call->tables, T_FENCE, TUPLE(epoch, find(call, NULL)->at[1]));
+    tables_store(call->tables, table, TUPLE(epoch, sql_join(call, table, NULL)[1]));
     sql_emit(call, TUPLE(epoch));
 }
 
 static void put_two(struct sql_call *call)
 {
-    put(call, TUPLE(call->p[1], call->p[2]));
+    sql_put(call, TUPLE(call->p[1], call->p[2]));
 }
 
 static void set_safety(struct sql_call *call)
@@ -101,10 +96,10 @@ static uint32_t insert_rows(struct sql_call *call)
     while (next_row(call, cursors, &row)) {
         const struct tuple *old = find(call, row.at);
         if (old == NULL)
-            put(call, &row);
+            sql_put(call, &row);
         else if (call->statement->table == T_COMMITTED &&
                  span_eq(old->at[C_BLOCK], row.at[C_BLOCK]))
-            put(call, old);
+            sql_put(call, old);
         n_conflicts += old != NULL;
     }
     return n_conflicts;
@@ -207,7 +202,7 @@ static void raise_floor(struct sql_call *call)
         sql_number(call, 2) > tables_last(call->tables, T_BASE))
         return;
     if (tables_find(call->tables, T_ANCHOR, &call->p[2]) == NULL)
-        tables_put(call->tables, T_ANCHOR, TUPLE(call->p[2], call->p[3]));
+        tables_store(call->tables, T_ANCHOR, TUPLE(call->p[2], call->p[3]));
     if (tables_last(call->tables, T_FLOOR) < sql_number(call, 2))
         upsert(call);
 }
@@ -301,7 +296,7 @@ static void clear_below(struct sql_call *call)
 static void grow_reserve(struct sql_call *call)
 {
     if (sql_number(call, 1) > 0)
-        put(call, TUPLE(cell_of(tables_last(call->tables, T_RESERVE) + sql_number(call, 1))));
+        sql_put(call, TUPLE(cell_of(tables_last(call->tables, T_RESERVE) + sql_number(call, 1))));
     call->result.n_changed = sql_number(call, 1);
 }
 
@@ -317,7 +312,7 @@ static void put_names(struct sql_call *call)
     struct span postings;
 
     for (size_t cursor = 0, bucket = 0; cell_next(call->p[5], &cursor, &postings); bucket++)
-        put(call, TUPLE(call->p[2], cell_of(bucket), call->p[3], call->p[4], postings));
+        sql_put(call, TUPLE(call->p[2], cell_of(bucket), call->p[3], call->p[4], postings));
 }
 
 static bool is_pruned_run(const struct sql_call *call, const struct span *run)

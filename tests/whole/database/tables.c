@@ -63,8 +63,7 @@ bool cell_next(struct span array, size_t *cursor, struct span *ret_element)
     return true;
 }
 
-/* The place of the first row whose key is not below this one. */
-static uint32_t place_of(const struct tables *tables, enum sql_table table, const struct span *key)
+uint32_t tables_place(const struct tables *tables, enum sql_table table, const struct span *key)
 {
     uint32_t low = 0, high = key != NULL ? tables->of[table].n : 0;
 
@@ -82,7 +81,7 @@ const struct tuple *tables_find(const struct tables *tables, enum sql_table tabl
                                 const struct span *key)
 {
     const struct tuples *rows = &tables->of[table];
-    const uint32_t at = place_of(tables, table, key);
+    const uint32_t at = tables_place(tables, table, key);
 
     return at < rows->n &&
                    (key == NULL || cells_cmp(rows->list[at]->at, key, key_sizes[table]) == 0)
@@ -90,12 +89,23 @@ const struct tuple *tables_find(const struct tables *tables, enum sql_table tabl
                : NULL;
 }
 
+struct tuples tables_range(const struct tables *tables, enum sql_table table, struct span feed,
+                           uint64_t first, uint64_t last)
+{
+    const uint64_t low = htobe64(first), high = htobe64(last + 1);
+    const uint32_t from = tables_place(tables, table, TUPLE(feed, span_of(&low, sizeof(low)))->at),
+                   to = tables_place(tables, table, TUPLE(feed, span_of(&high, sizeof(high)))->at);
+
+    return from < to ? (struct tuples){to - from, tables->of[table].list + from}
+                     : (struct tuples){0};
+}
+
 /* With a `row` of NULL, it removes the one that has this key. */
 static void set_row(struct tables *tables, enum sql_table table, const struct tuple *key,
                     const struct tuple *row)
 {
     struct tuples *rows = &tables->of[table];
-    const uint32_t at = place_of(tables, table, key->at);
+    const uint32_t at = tables_place(tables, table, key->at);
     const uint32_t from = at + (tables_find(tables, table, key->at) != NULL),
                    to = at + (row != NULL);
 
@@ -115,10 +125,11 @@ static void change(struct tables *tables, enum sql_table table, const struct tup
 
     *undo = (struct undo){tables->undo, table, key, tables_find(tables, table, key->at)};
     tables->undo = undo;
+    tables->n_changes++;
     set_row(tables, table, key, row);
 }
 
-void tables_put(struct tables *tables, enum sql_table table, const struct tuple *row)
+void tables_store(struct tables *tables, enum sql_table table, const struct tuple *row)
 {
     struct tuple *copy = mem_new(1, sizeof(*copy));
 
@@ -139,10 +150,20 @@ static void drop_undo(struct tables *tables)
     free(undo);
 }
 
-void tables_commit(struct tables *tables)
+void tables_keep(struct tables *tables)
 {
     while (tables->undo != NULL)
         drop_undo(tables);
+}
+
+struct undo *tables_join_undo(struct undo *newer, struct undo *older)
+{
+    struct undo **end = &newer;
+
+    while (*end != NULL)
+        end = &(*end)->next;
+    *end = older;
+    return newer;
 }
 
 void tables_roll_back(struct tables *tables, const struct undo *savepoint)
@@ -157,9 +178,10 @@ struct tables *tables_new(void)
 {
     struct tables *tables = mem_new(1, sizeof(*tables));
 
-    tables_put(tables, T_FENCE, TUPLE(cell_of(0), NULL_CELL));
-    tables_put(tables, T_SAFETY, TUPLE(cell_of(0), span_of("", 0), span_of("", 0)));
-    tables_commit(tables);
+    tables_store(tables, T_FENCE, TUPLE(cell_of(0), NULL_CELL));
+    tables_store(tables, T_FEED_FENCE, TUPLE(cell_of(0), NULL_CELL));
+    tables_store(tables, T_SAFETY, TUPLE(cell_of(0), span_of("", 0), span_of("", 0)));
+    tables_keep(tables);
     return tables;
 }
 

@@ -1,5 +1,5 @@
 /*
- * tables - the rows of a simulated database, with one transaction at a time.
+ * tables - the rows of a simulated database, and how to undo their changes.
  *
  * A cell holds a value in PostgreSQL's binary format, so that numbers sort like their bytes. A cell
  * without data is NULL. Cells are never changed or freed.
@@ -30,7 +30,19 @@
     X(PIECE, "state_piece", 2, "state, number, bytes")                                             \
     X(ANCHOR, "ledger_anchor", 1, "height, anchor")                                                \
     X(RESERVE, "disk_reserve HAVING count(*) > 0", 0, "count(*)")                                  \
-    X(FLOOR, "ledger_floor", 0, "height, anchor")
+    X(FLOOR, "ledger_floor", 0, "height, anchor")                                                  \
+    X(FEED_FENCE, "fence WHERE service = 'apm2-anti-entropy'", 0, "epoch, journal")                \
+    X(FEED, "feed", 1,                                                                             \
+      "feed, namespace, author, incarnation, size, root, frontier, head, hlc_max, bytes, floor, "  \
+      "fork_at, standing")                                                                         \
+    X(RECORD, "feed_record", 2,                                                                    \
+      "feed, seq, namespace, kind, key, hlc, hash, record, held, arrival, object, place, "         \
+      "replaces, content, name")                                                                   \
+    X(HEAD, "feed_head", 2, "feed, size, root, head, frontier, anchored_ms")                       \
+    X(ENTRY, "feed_state", 2, "key, layer, bucket, leaf, entry")                                   \
+    X(NOTE, "feed_note", 1, "name, number, bytes")                                                 \
+    X(CONFLICT, "feed_conflict", 1, "int8send(branch), object, lost_ms, entry")                    \
+    X(FORK, "feed_fork", 1, "feed, found_ms, ours, theirs")
 
 #define SQL_TABLE_ENUM(name, table, n_key, columns) T_##name,
 enum sql_table { SQL_TABLES(SQL_TABLE_ENUM) T_END };
@@ -62,6 +74,47 @@ enum { G_HEIGHT, G_SPACE, G_FIRST, G_N_RECORDS, G_CHAIN, G_TREE_ROOT };
 enum { I_HEIGHT, I_BUCKET, I_FIRST, I_BLOCK, I_POSTINGS };
 enum { S_HEIGHT, S_BLOCK, S_STATE, S_MANIFEST, S_CERTIFICATE, S_DEBTS };
 
+/* The columns of feed, feed_record, feed_head, feed_state, feed_note and feed_conflict. */
+enum {
+    FEED_ID,
+    FEED_SPACE,
+    FEED_AUTHOR,
+    FEED_INCARNATION,
+    FEED_SIZE,
+    FEED_ROOT,
+    FEED_FRONTIER,
+    FEED_HEAD,
+    FEED_HLC,
+    FEED_BYTES,
+    FEED_FLOOR,
+    FEED_FORK_AT,
+    FEED_STANDING
+};
+enum {
+    R_FEED,
+    R_SEQ,
+    R_SPACE,
+    R_KIND,
+    R_KEY,
+    R_HLC,
+    R_HASH,
+    R_RECORD,
+    R_HELD,
+    R_ARRIVAL,
+    R_OBJECT,
+    R_PLACE,
+    R_REPLACES,
+    R_CONTENT,
+    R_NAME,
+    R_END
+};
+enum { H_FEED, H_SIZE, H_ROOT, H_HEAD, H_FRONTIER, H_ANCHORED };
+enum { E_KEY, E_LAYER, E_BUCKET, E_LEAF, E_BYTES };
+enum { N_NAME, N_NUMBER, N_BYTES };
+enum { K_BRANCH, K_OBJECT, K_LOST, K_ENTRY };
+/* The values of feed_state.layer. */
+enum { LIVE_LAYER = 1, DRAFT_LAYER, ANCHORED_LAYER };
+
 struct tuple {
     uint32_t n;
     struct span at[CELLS_MAX];
@@ -70,14 +123,20 @@ struct tuple {
 #define TUPLE(...)                                                                                 \
     (&(struct tuple){sizeof((struct span[]){__VA_ARGS__}) / sizeof(struct span), {__VA_ARGS__}})
 #define NULL_CELL span_of(NULL, 0)
+#define TEXT_CELL(literal) span_of(literal, sizeof(literal) - 1)
 
 struct tables {
     struct tuples {
         uint32_t n;
         const struct tuple **list; /* in the order of their keys */
     } of[T_END];
-    struct undo *undo; /* of the open transaction; NULL: it has written nothing */
+    struct undo *undo;  /* of the open transaction; NULL: it has written nothing */
+    uint64_t n_changes; /* of rows, ever */
 };
+
+/* The table may not change meanwhile. */
+#define EACH_ROW(row, tuples)                                                                      \
+    for (const struct tuple *const *row = (tuples).list; row != (tuples).list + (tuples).n; row++)
 
 struct span cell_of(uint64_t number);
 struct span cell_copy(struct span bytes);
@@ -92,10 +151,18 @@ struct tables *tables_new(void);
 /* `key` has as many cells as the table's key. NULL: there is no such row. */
 const struct tuple *tables_find(const struct tables *tables, enum sql_table table,
                                 const struct span *key);
+/* The place of the first row whose key is not below this one. */
+uint32_t tables_place(const struct tables *tables, enum sql_table table, const struct span *key);
+/* For feed_record and feed_head: a feed's rows with numbers from `first` to `last`. The list is
+ * valid until the table changes. */
+struct tuples tables_range(const struct tables *tables, enum sql_table table, struct span feed,
+                           uint64_t first, uint64_t last);
 /* Adds a copy of the row, or replaces the one with its key. */
-void tables_put(struct tables *tables, enum sql_table table, const struct tuple *row);
+void tables_store(struct tables *tables, enum sql_table table, const struct tuple *row);
 void tables_delete(struct tables *tables, enum sql_table table, const struct tuple *row);
-void tables_commit(struct tables *tables);
+void tables_keep(struct tables *tables);
+/* Makes one list of two, so that they are committed or rolled back together. */
+struct undo *tables_join_undo(struct undo *newer, struct undo *older);
 /* Back to an earlier value of `undo`. */
 void tables_roll_back(struct tables *tables, const struct undo *savepoint);
 

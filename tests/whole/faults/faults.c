@@ -16,10 +16,21 @@ struct strike {
 
 /* ---- processes ---- */
 
-static void signal_node(const struct site *site, int number)
+static void signal_services(const struct site *site, int number)
 {
     if (site->process != NULL)
         process_signal(site->process, number);
+    if (site->anti_entropy != NULL)
+        process_signal(site->anti_entropy, number);
+}
+
+/* Of a node with two services, it may hit only one. */
+static void signal_node(const struct site *site, int number)
+{
+    if (site->process != NULL && site->anti_entropy != NULL && one_in(2))
+        process_signal(one_in(3) ? site->process : site->anti_entropy, number);
+    else
+        signal_services(site, number);
 }
 
 static void kill_node(const struct strike *strike)
@@ -82,7 +93,7 @@ static void pause_calls(const struct strike *strike)
 static void reload(const struct strike *strike)
 {
     site_draw_settings(strike->site);
-    signal_node(strike->site, SIGHUP);
+    signal_services(strike->site, SIGHUP);
 }
 
 /* ---- disks and databases ---- */
@@ -304,7 +315,7 @@ static void heal(struct site *site)
     site->host->disk->writes_until_crash = 0;
     if (site->has_stepped_clock) {
         site->host->wall_error_us = 0;
-        signal_node(site, SIGKILL);
+        signal_services(site, SIGKILL);
     }
 }
 

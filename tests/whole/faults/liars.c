@@ -3,6 +3,7 @@
 #include "tests/sim/faults/falsify.h"
 #include "tests/support/fake_sig.h"
 #include "tests/whole/checkers/history.h"
+#include "tests/whole/faults/false_reports.h"
 #include "tests/whole/faults/liars.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/disk.h"
@@ -150,6 +151,8 @@ void liar_send(struct net_connection *connection, struct span frame)
 {
     struct letter letter = {.from = site_of(this_host()), .connection = connection, .frame = frame};
 
+    if (this_job->process->is_anti_entropy && false_reports_send(connection, frame))
+        return;
     for (size_t i = 0; i < N_ELEMENTS(lies); i++)
         if ((letter.from->lies >> i & 1) != 0 && wire_decode(frame, &letter.message) == WIRE_OK &&
             lies[i].tell(&letter))
@@ -173,6 +176,8 @@ static void draw_lies(struct site *site)
     disk_put(site->host->disk, phrase("/lies/%s", site->host->name).text, word);
     trace("FAULT %s lies to clients: %s", site->host->name, word);
     trace_count("lie to clients", word);
+    if (run.has_observations)
+        false_reports_draw(site);
     site->lies = 0;
     for (size_t i = 0; i < N_ELEMENTS(lies); i++) {
         if (!one_in(4))
@@ -195,7 +200,7 @@ void liars_heal(void)
     const bool become_honest = one_in(2);
 
     for (uint32_t i = 0; i < run.n_sites; i++) {
-        run.sites[i].lies = 0;
+        run.sites[i].lies = run.sites[i].lies_about_reports = 0;
         if (become_honest)
             run.sites[i].host->variable = HONEST_VARIABLE;
     }

@@ -7,6 +7,9 @@
 #include "tests/whole/system/disk.h"
 #include "tests/whole/workloads/lab.h"
 
+/* The multiples of this number have observations. */
+#define OBSERVING_SEEDS 8u
+
 static void add_user(struct genesis *plan, struct user *user, struct host *host)
 {
     struct genesis_actor *actor = &plan->actors[plan->n_actors++];
@@ -109,12 +112,32 @@ static void draw_sites(struct genesis *plan)
     run.fragile = site_draw();
 }
 
+static void draw_observation_settings(void)
+{
+    struct observation_settings *settings = &run.observing;
+
+    settings->anchor_interval_s = one_in(4) ? 600 : draw_scale(2, 16);
+    settings->horizon_s = run_has("short horizon", 4) ? draw(5, 20) : 7 * 86400;
+    settings->quota = run_has("small quotas", 4) ? draw(32, 96) * KIB : 0;
+    settings->drops_history = run_has("dropped history", 2);
+}
+
+static uint64_t draw_rules(void)
+{
+    if (!run_has("old rules", run.has_observations ? 4 : 6))
+        return rules_known;
+    return draw(run.has_observations && !one_in(8) ? RULES_REPORTS : 1, (uint32_t)rules_known - 1);
+}
+
 void found_cluster(void)
 {
     struct genesis *plan = genesis_new();
 
-    run.rules = plan->rules_version =
-        run_has("old rules", 6) ? draw(1, (uint32_t)rules_known - 1) : rules_known;
+    run.has_observations =
+        run_has("observations", 0) || (run.only == NULL && run.seed % OBSERVING_SEEDS == 0);
+    if (run.has_observations)
+        draw_observation_settings();
+    run.rules = plan->rules_version = draw_rules();
     plan->is_compatible_form = run.rules == rules_known && run_has("compatible genesis", 2);
     run.prunes = run_has("pruning", 2);
     run.has_small_limits = run_has("small limits", 3);
@@ -122,13 +145,13 @@ void found_cluster(void)
     run.has_released_readers = run_has("released readers", 3);
     run.has_lasting_faults = run_has("lasting faults", 4);
     run.state_interval = run_has("states", 2) || run.prunes ? draw_scale(100, 1600) : 250000;
-    run.n_users = draw(1, USERS_MAX);
+    run.n_users = draw(1, run.has_observations ? 2 : USERS_MAX);
     trace("rules %u", (unsigned)run.rules);
     draw_sites(plan);
     add_user(plan, &run.admin, this_host());
     for (uint32_t i = 0; i < run.n_users; i++)
         add_user(plan, &run.users[i], host_new(phrase("c%u", i + 1).text));
-    run.has_lab = run_has("random_events", 3);
+    run.has_lab = run_has("random_events", run.has_observations ? 0 : 3);
     if (run.has_lab)
         add_lab(plan);
     add_schemas(plan);

@@ -2,13 +2,14 @@
 #include <inttypes.h>
 #include <signal.h>
 
+#include "tests/whole/checkers/audits.h"
 #include "tests/whole/checkers/history.h"
 #include "tests/whole/checkers/nodes.h"
 #include "tests/whole/checkers/retention.h"
 #include "tests/whole/database/server.h"
 #include "tests/whole/faults/faults.h"
 #include "tests/whole/run/run.h"
-#include "tests/whole/workloads/worker.h"
+#include "tests/whole/workloads/reports.h"
 
 /* For each stage after the faults have ended. The longest pause between retries is a minute. */
 #define PROGRESS_US (150 * SECOND)
@@ -19,6 +20,7 @@
 struct run run;
 
 static uint32_t words_used; /* of --only, a bit each */
+static bool is_with_used;
 
 bool run_allows(const char *name)
 {
@@ -37,6 +39,8 @@ bool run_allows(const char *name)
 
 bool run_has(const char *feature, uint32_t rarity)
 {
+    if (run.with != NULL && strcmp(feature, run.with) == 0)
+        return is_with_used = true;
     return run.only != NULL ? run_allows(feature) : one_in(rarity);
 }
 
@@ -49,6 +53,8 @@ static void expect_known_words(void)
         n_words += *at == ',';
     if (n_words != __builtin_popcount(words_used))
         violation("the simulator", "word %d of --only is unknown", __builtin_ctz(~words_used) + 1);
+    if (run.with != NULL && !is_with_used)
+        violation("the simulator", "the feature of --with is unknown");
 }
 
 static bool has_caught_up(const struct site *site, uint64_t height, bool must_sign)
@@ -142,11 +148,13 @@ void *run_main(void *unused)
 {
     found_cluster();
     history_begin();
-    run.trouble_until_us = draw_scale(10, 80) * SECOND;
+    run.trouble_until_us = draw_scale(10, run.has_observations ? 32 : 80) * SECOND;
     for (uint32_t i = 0; i < run.n_sites; i++)
         site_start(&run.sites[i]);
     (void)job_start(this_job->process, look_after_nodes, NULL);
     workers_start();
+    if (run.has_observations)
+        audits_start();
     const struct job *governance = job_start(this_job->process, governance_main, NULL);
     faults_run();
 
@@ -160,10 +168,14 @@ void *run_main(void *unused)
 
     enter_phase(PHASE_CALM, "all nodes have caught up");
     workers_finish(true_us + PROGRESS_US + WORKER_TRIPS_MAX * run.far_us);
+    if (run.has_observations)
+        try_tenants();
     if (run_has("last power cut", 4))
         faults_cut_all_power();
     await_nodes(true);
     await_history();
+    if (run.has_observations)
+        audits_finish(true_us + PROGRESS_US);
     check_databases();
     expect_known_words();
     servers_save_recordings(run.recording);

@@ -26,13 +26,15 @@ struct kept_history {
 struct site {
     struct host *host;
     struct card card;
-    struct process *process; /* the newest */
+    struct process *process;      /* the newest */
+    struct process *anti_entropy; /* likewise, in a run with observations */
     uint64_t down_until_us;
     uint64_t stored_at_start; /* the newest block in its database when that process began */
     bool is_faulty;           /* one of at most f: it may lie, or have a wrong clock */
     bool is_observing;        /* its newest process has said that it does not sign */
     bool has_lied, has_stepped_clock, is_removed, is_dead;
-    uint32_t lies;   /* to peers, a bit each */
+    uint32_t lies; /* to peers, a bit each */
+    uint32_t lies_about_reports;
     bool needs_room; /* its settings keep as little as they can */
     struct kept_history kept;
     struct kept_history least_kept; /* of all settings that it has had */
@@ -50,10 +52,18 @@ enum run_phase {
     PHASE_CALM,    /* all nodes have caught up, so each workload has to succeed */
 };
 
+/* The settings that all nodes of a run with observations share. */
+struct observation_settings {
+    uint32_t anchor_interval_s, horizon_s;
+    uint32_t quota; /* 0: the default */
+    bool drops_history;
+};
+
 extern struct run {
     int (*node_main)(int argc, char **argv);
     FILE *recording;
-    const char *only; /* see run_has */
+    const char *only, *with; /* see run_has */
+    uint64_t seed;
 
     enum run_phase phase;
     uint64_t trouble_until_us, idle_until_us;
@@ -70,13 +80,15 @@ extern struct run {
     bool prunes, has_small_limits, has_liars, has_lab, has_released_readers;
     bool has_lasting_faults; /* the faulty validators lie for ever, or else die for good */
     uint64_t pauses_calls_until_us;
+    bool has_observations;
+    struct observation_settings observing;
 } run;
 
 /* ---- run.c ---- */
 
 void *run_main(void *unused);
 /* Whether this run has the feature, as one in `rarity` has. With --only, it has those that are
- * named. */
+ * named. It always has the one of --with. */
 bool run_has(const char *feature, uint32_t rarity);
 /* Whether a fault or a workload may be drawn. */
 bool run_allows(const char *name);
@@ -102,6 +114,10 @@ void visit(struct host *host);
 /* On the node's local socket. Returns the answer, or NULL for a refusal and for silence. */
 json_t *site_ask(const struct site *site, const char *verb, const char *args);
 bool site_tell(const struct site *site, const char *verb, const char *args);
+/* The same for the socket of its anti-entropy. */
+json_t *site_ask_anti_entropy(const struct site *site, const char *verb, const char *args);
+/* Returns whether that service has answered the frame with a message of this id. */
+bool site_send_anti_entropy(const struct site *site, struct span frame, enum wire_id reply);
 
 struct phrase hex_of(const void *bytes, size_t size);
 

@@ -6,6 +6,7 @@
 #include "common/platform/os/file.h"
 #include "common/platform/service/admin.h"
 #include "common/pure/base/hash.h"
+#include "services/anti-entropy/anti_entropy.h"
 #include "tests/e2e/honest.h"
 #include "tests/whole/database/server.h"
 #include "tests/whole/run/run.h"
@@ -82,6 +83,18 @@ static struct kept_history draw_retention(struct buf *text)
     return (struct kept_history){1000 * most(age_s, min_age_s), n_blocks, has_archive};
 }
 
+static void draw_observing(struct buf *text)
+{
+    const struct observation_settings *settings = &run.observing;
+
+    buf_printf(text, "anchor_interval: %us\nobservation_horizon: %us\n",
+               settings->anchor_interval_s, settings->horizon_s);
+    if (settings->quota > 0)
+        buf_printf(text, "observation_quota: %uKiB\n", settings->quota / KIB);
+    if (settings->drops_history && !one_in(8))
+        buf_printf(text, "observation_retention: %us\n", draw_scale(1, 8));
+}
+
 void site_draw_settings(struct site *site)
 {
     const char *name = site->host->name;
@@ -91,6 +104,8 @@ void site_draw_settings(struct site *site)
     buf_printf(&text, "state_interval: %u\n", run.state_interval);
     if (run.has_small_limits)
         draw_limits(&text);
+    if (run.has_observations)
+        draw_observing(&text);
     site->kept = (struct kept_history){NEVER, UINT64_MAX, false};
     if (site->needs_room) {
         buf_text(&text, "ledger_retention: 1s\nledger_min_age: 0s\nledger_min_blocks: 0\n");
@@ -149,6 +164,25 @@ static void *run_node(void *unused)
     _exit(run.node_main(N_ELEMENTS(argv) - 1, argv));
 }
 
+static void *run_anti_entropy(void *unused)
+{
+    char *argv[] = {"apm2-anti-entropy", "--config", SETTINGS_PATH, NULL};
+
+    _exit(service_main(&anti_entropy_service, N_ELEMENTS(argv) - 1, argv));
+}
+
+static void run_to_its_end(struct process *process, void *(*main_function)(void *))
+{
+    (void)job_start(process, main_function, NULL);
+    while (!process->is_over)
+        job_wait(process, NEVER);
+    /* A second signal ends the draining at once, with code 1. */
+    const int code_max = process->n_stop_signals > 1;
+    if (WIFEXITED(process->status) && WEXITSTATUS(process->status) > code_max)
+        violation("no abort", "%s exits with code %d", process->host->name,
+                  WEXITSTATUS(process->status));
+}
+
 static void run_once(struct site *site)
 {
     const struct tables *tables = server_committed(server_of(site->host));
@@ -158,14 +192,7 @@ static void run_once(struct site *site)
     site->stored_at_start = tables != NULL ? tables_last(tables, T_COMMITTED) : 0;
     site->is_observing = false;
     site->process = process_new(site->host);
-    (void)job_start(site->process, run_node, NULL);
-    while (!site->process->is_over)
-        job_wait(site->process, NEVER);
-    const int status = site->process->status;
-    /* A second signal ends the draining at once, with code 1. */
-    const int code_max = site->process->n_stop_signals > 1;
-    if (WIFEXITED(status) && WEXITSTATUS(status) > code_max)
-        violation("no abort", "%s exits with code %d", site->host->name, WEXITSTATUS(status));
+    run_to_its_end(site->process, run_node);
 }
 
 static void *supervise(void *argument)
@@ -180,18 +207,35 @@ static void *supervise(void *argument)
     return NULL;
 }
 
+static void *supervise_anti_entropy(void *argument)
+{
+    struct site *site = argument;
+
+    for (;;) {
+        job_sleep(draw_scale(10, 1000) * MS);
+        if (true_us < site->down_until_us || site->host->is_off)
+            continue;
+        site->anti_entropy = process_new(site->host);
+        site->anti_entropy->is_anti_entropy = true;
+        run_to_its_end(site->anti_entropy, run_anti_entropy);
+    }
+    return NULL;
+}
+
 void site_start(struct site *site)
 {
     disk_put(site->host->disk, GENESIS_PATH, run.genesis_text);
     (void)job_start(this_job->process, supervise, site);
+    if (run.has_observations)
+        (void)job_start(this_job->process, supervise_anti_entropy, site);
 }
 
 /* ---- the operator's socket ---- */
 
-json_t *site_ask(const struct site *site, const char *verb, const char *args)
+static json_t *ask(const struct site *site, const char *service, const char *verb, const char *args)
 {
     const struct phrase run_dir = phrase("/%s/run", site->host->name);
-    const struct admin_question question = {run_dir.text, "apm2-consensus", verb, args, 5000};
+    const struct admin_question question = {run_dir.text, service, verb, args, 5000};
     struct buf body;
 
     buf_init(&body, JSON_BYTES_MAX);
@@ -204,6 +248,27 @@ json_t *site_ask(const struct site *site, const char *verb, const char *args)
         violation("true answers", "the answer to %s is no JSON: %s", verb, buf_str(&body));
     buf_release(&body);
     return answer;
+}
+
+json_t *site_ask(const struct site *site, const char *verb, const char *args)
+{
+    return ask(site, "apm2-consensus", verb, args);
+}
+
+json_t *site_ask_anti_entropy(const struct site *site, const char *verb, const char *args)
+{
+    return ask(site, "apm2-anti-entropy", verb, args);
+}
+
+bool site_send_anti_entropy(const struct site *site, struct span frame, enum wire_id reply)
+{
+    const struct phrase run_dir = phrase("/%s/run", site->host->name);
+    const struct admin_exchange exchange = {run_dir.text, "apm2-anti-entropy", frame, reply, 2000};
+    struct buf answer = {.max = FRAME_BYTES_MAX};
+    const enum apm_err err = admin_exchange(&exchange, &answer);
+
+    buf_release(&answer);
+    return err == APM_OK;
 }
 
 bool site_tell(const struct site *site, const char *verb, const char *args)

@@ -34,8 +34,10 @@ WRAP(int, clock_gettime, clockid_t id, struct timespec *ret_time)
         return real_clock_gettime(id, ret_time);
     const struct host *host = this_host();
     true_us += ++n_readings % READINGS_PER_US == 0;
-    uint64_t us = true_us + (id == CLOCK_REALTIME ? FIRST_WALL_US + (uint64_t)host->wall_error_us
-                                                  : host->uptime_offset_us);
+    uint64_t us =
+        true_us + (id == CLOCK_REALTIME
+                       ? FIRST_WALL_US + (uint64_t)(host->wall_error_us + this_job->wall_error_us)
+                       : host->uptime_offset_us);
     *ret_time = (struct timespec){(time_t)(us / SECOND), (long)(us % SECOND) * 1000};
     return 0;
 }

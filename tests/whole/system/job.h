@@ -35,7 +35,7 @@ struct process {
     struct host *host;
     struct process *parent, *older;
     int pid;
-    bool is_over;
+    bool is_over, is_anti_entropy;
     int status; /* as waitpid gives it */
     uint32_t n_stop_signals;
     struct descriptor *signals;
@@ -50,6 +50,8 @@ struct job {
     struct process *process;
     struct host *visited; /* it uses this host's disk in place of its own; or NULL */
     uint32_t n_busy_polls;
+    int64_t wall_error_us; /* beside that of its host */
+    uint64_t unpaid_us;    /* of work that it has done (work.c) */
 
     void *(*run)(void *argument);
     void *argument;

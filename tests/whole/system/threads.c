@@ -25,6 +25,14 @@ WRAP(int, pthread_join, const struct job *thread, void **ret_result)
     return 0;
 }
 
+WRAP(int, pthread_clockjoin_np, const struct job *thread, void **ret_result, clockid_t id,
+     const struct timespec *until)
+{
+    if (!thread->is_over)
+        job_wait(thread, true_time_of(until));
+    return thread->is_over ? 0 : ETIMEDOUT;
+}
+
 WRAP(int, pthread_detach, const struct job *thread)
 {
     return 0;

@@ -3,12 +3,28 @@
 #include "tests/whole/checkers/nodes.h"
 #include "tests/whole/workloads/worker.h"
 
-/* Returns the verifier's report, which is made with genesis alone. NULL: there is no proof. */
+json_t *verify_proof(const char *text)
+{
+    static struct apm2_cluster *cluster;
+    const struct apm2_proof_check check = {
+        .size = sizeof(check), .text = text, .text_size = strlen(text)};
+    struct apm2_error_detail detail;
+    char *report = NULL;
+
+    MUST(cluster != NULL || apm2_cluster_open(GENESIS_PATH, &cluster, NULL));
+    if (!apm2_proof_verify(cluster, &check, &report, &detail))
+        violation("true answers", "a proof is invalid: %s", detail.text);
+    trace("proven: %.2000s", report);
+    json_t *json = json_loads(report, 0, NULL);
+    free(report);
+    return json;
+}
+
+/* Returns the verifier's report. NULL: there is no proof. */
 static json_t *fetch(struct worker *worker, struct apm2_proof_options options, const char *what,
                      const char *refusals)
 {
-    static struct apm2_cluster *cluster;
-    char *text = NULL, *report = NULL;
+    char *text = NULL;
 
     options.size = sizeof(options);
     options.timeout_ms = draw_timeout_ms();
@@ -16,16 +32,9 @@ static json_t *fetch(struct worker *worker, struct apm2_proof_options options, c
                      apm2_session_proof(worker->session, &options, &text, &worker->detail),
                      refusals))
         return NULL;
-    const struct apm2_proof_check check = {
-        .size = sizeof(check), .text = text, .text_size = strlen(text)};
-    MUST(cluster != NULL || apm2_cluster_open(GENESIS_PATH, &cluster, NULL));
-    if (!apm2_proof_verify(cluster, &check, &report, &worker->detail))
-        violation("true answers", "a proof is invalid: %s", worker->detail.text);
-    trace("proven: %.2000s", report);
-    json_t *json = json_loads(report, 0, NULL);
-    free(report);
+    json_t *report = verify_proof(text);
     free(text);
-    return json;
+    return report;
 }
 
 static void prove_lease(struct worker *worker, const char *name)

@@ -32,20 +32,22 @@ static struct phrase grant_fields(const struct tenant *tenant)
                   tenant->name.text, hex_of(&tenant->key, sizeof(struct key)).text);
 }
 
+struct phrase rotation_fields(const struct key *old, const struct key *next)
+{
+    uint8_t statement[ROTATION_BYTES];
+
+    rotation_statement(&(struct rotation){run.genesis->chain, *old, *next}, statement);
+    const struct sig possession = fake_sign(next, span_of(statement, sizeof(statement)));
+    return phrase("'new_key':'%s','possession':'%s'", hex_of(next, sizeof(*next)).text,
+                  hex_of(&possession, sizeof(possession)).text);
+}
+
 /* The new key takes the place of the old one's file, where the session finds it. */
 static void rotate(struct worker *worker, const struct tenant *tenant)
 {
     const struct tenant next = tenant_new();
-    const struct rotation rotation = {run.genesis->chain, tenant->key, next.key};
-    uint8_t statement[ROTATION_BYTES];
 
-    rotation_statement(&rotation, statement);
-    const struct sig possession = fake_sign(&next.key, span_of(statement, sizeof(statement)));
-    if (worker_apply(worker, "KeyRotated",
-                     phrase("'new_key':'%s','possession':'%s'",
-                            hex_of(&next.key, sizeof(next.key)).text,
-                            hex_of(&possession, sizeof(possession)).text)
-                         .text,
+    if (worker_apply(worker, "KeyRotated", rotation_fields(&tenant->key, &next.key).text,
                      NO_RIGHTS))
         MUST(rename(next.path.text, tenant->path.text) == 0);
 }

@@ -1,6 +1,6 @@
 #include "common/platform/os/mem.h"
 #include "tests/whole/workloads/lab.h"
-#include "tests/whole/workloads/worker.h"
+#include "tests/whole/workloads/reports.h"
 
 #define WORKERS_OF_USER 4u
 /* A worker may fail so often after all nodes have caught up: its connections may still be stale. */
@@ -87,7 +87,7 @@ bool worker_note(struct worker *worker, const char *what, bool is_ok, const char
 
     if (is_ok)
         *detail = (struct apm2_error_detail){.error = "OK"};
-    trace("#%d %s: %s %s", (int)(worker - workers), what, detail->error, detail->text);
+    trace("#%u %s: %s %s", worker->number, what, detail->error, detail->text);
     trace_count(phrase("call %.*s", (int)strcspn(what, " "), what).text, detail->error);
     if (is_ok || is_among(detail->error, refusals))
         return is_ok;
@@ -113,7 +113,7 @@ static void freeze_within_call(void)
 
 bool worker_await(struct worker *worker, const char *what, bool has_started, const char *refusals)
 {
-    trace("#%d %s ...", (int)(worker - workers), what);
+    trace("#%u %s ...", worker->number, what);
     if (true_us < run.pauses_calls_until_us && one_in(3))
         freeze_within_call();
     return worker_note(worker, what,
@@ -175,8 +175,8 @@ static void *work(void *argument)
     }
     for (uint32_t n_failures = 0; n_failures == 0 || worker->has_failed; n_failures++) {
         if (n_failures > CALM_FAILURES_MAX)
-            violation("progress", "#%d %s keeps failing in a healthy cluster: %s",
-                      (int)(worker - workers), worker->workload->name, worker->detail.text);
+            violation("progress", "#%u %s keeps failing in a healthy cluster: %s", worker->number,
+                      worker->workload->name, worker->detail.text);
         job_sleep(n_failures * 5 * SECOND);
         take_step(worker);
     }
@@ -206,11 +206,24 @@ static void start_worker(struct process *program, const struct user *user,
 {
     struct worker *worker = &workers[n_workers];
 
+    worker->number = n_workers;
     worker->user = user;
     worker->workload = workload;
     worker->pause_ms = draw_scale(200, 3000);
     worker->job = job_start(program, work, worker);
     trace("#%u on %s: %s", n_workers++, user->host->name, workload->name);
+}
+
+static void start_observers(void)
+{
+    static const struct workload writer = {"report", 4, 0, step_report},
+                                 others[] = {{"observe_as_node", 1, 0, step_observe_as_node},
+                                             {"read_observations", 4, 0, step_read_observations}};
+
+    for (uint32_t i = 0, n = N_ELEMENTS(others) + draw(2, 4); i < n; i++) {
+        const struct user *user = &run.users[i % run.n_users];
+        start_worker(process_new(user->host), user, i < N_ELEMENTS(others) ? &others[i] : &writer);
+    }
 }
 
 void workers_start(void)
@@ -220,13 +233,16 @@ void workers_start(void)
 
     for (const struct user *user = run.users; user < run.users + run.n_users; user++) {
         struct process *program = process_new(user->host);
-        for (uint32_t n = draw(1, WORKERS_OF_USER); n > 0; n--)
+        for (uint32_t n = draw(1, run.has_observations ? 1 : WORKERS_OF_USER); n > 0; n--)
             start_worker(program, user, draw_workload());
         if (run.has_lab && user == &run.users[run.n_users - 1])
             start_worker(program, user, &in_lab);
-        if (user == &run.users[run.n_users - 1] && run_has(greedy.name, 8))
+        if (user == &run.users[run.n_users - 1] &&
+            run_has(greedy.name, run.has_observations ? 0 : 8))
             start_worker(program, user, &greedy);
     }
+    if (run.has_observations)
+        start_observers();
 }
 
 void workers_finish(uint64_t until_us)

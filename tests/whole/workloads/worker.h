@@ -20,7 +20,7 @@ struct worker {
     const struct user *user;
     struct apm2_session *session;
     struct job *job;
-    uint32_t pause_ms;
+    uint32_t number, pause_ms;
     uint32_t space;                  /* of the session in this step */
     void *memory;                    /* the workload's own */
     bool has_failed;                 /* a call of this step got no decision */
@@ -78,6 +78,10 @@ uint64_t read_object(struct worker *worker, const char *name);
 /* Puts a value that witnesses replace by its digest, or one just below that size. */
 void put_large_value(struct worker *worker, const char *name);
 void prove_object(struct worker *worker, const char *name);
+/* Returns the verifier's report on a proof, which is made with genesis alone. */
+json_t *verify_proof(const char *text);
+/* The fields of a KeyRotated event, apart from the old key. */
+struct phrase rotation_fields(const struct key *old, const struct key *next);
 /* `name` is that of a shipped definition. */
 bool register_type(struct worker *worker, const char *name, const char *prefix,
                    const struct definition_options *options);
