@@ -84,13 +84,17 @@ static void pass_on(struct relay *relay, const struct asker *asker,
                      "apm2-anti-entropy is not running there, or is overloaded", NULL);
 }
 
-/* A node that is loading may not have replayed a revocation yet. */
+/* A node that is loading may not have replayed a revocation yet. One that is not a validator
+ * exchanges nothing, so its values stand still, and what it accepted would be lost. */
 static bool admit(struct reads *reads, const struct asker *asker, const struct key *connection,
                   struct read_request *request)
 {
     if (reads->driver->phase == NODE_LOADING)
         reads_refuse(reads, asker, APM_ERR_NOT_CURRENT, "this node is still loading its blocks",
                      NULL);
+    else if (reads->roster->self >= reads->roster->members->n)
+        reads_refuse(reads, asker, APM_ERR_NOT_CURRENT, "this node is not a validator now",
+                     "ask another node");
     else if (!reads_admit_connection(reads, &asker->client, connection, request))
         reads_refuse(reads, asker, APM_ERR_BUSY, REFUSAL_CONNECTIONS_TEXT, NULL);
     else

@@ -155,11 +155,20 @@ static uint64_t find_awaited(const struct canvass *canvass, uint32_t patience, u
     return awaited;
 }
 
+/* A node that does not know of its removal answers with values that never change. */
+static bool has_left_the_validators(const struct link *link)
+{
+    const struct membership *members = &link->cluster->newest->members;
+
+    return member_index(members, link->node) == members->n;
+}
+
 static uint64_t choose_next(const struct canvass *canvass, uint64_t now_ms)
 {
     const struct seats *seats = seats_of(canvass);
     const uint64_t left = seats_all(seats) & ~canvass->fanout.called & ~canvass->shunned;
-    uint64_t good = left & ~seats_where(seats, link_is_failing);
+    uint64_t good =
+        left & ~seats_where(seats, link_is_failing) & ~seats_where(seats, has_left_the_validators);
 
     for (uint32_t i = 0; i < seats->n; i++) {
         if (seats_have(good, i) && strcmp(canvass_node(canvass, i), canvass->preferred) == 0)
