@@ -12,7 +12,7 @@
 
 #define ROUND_US (500 * MS)
 /* For so long a node may show what it has not merged yet. */
-#define MERGING_US (2 * SECOND)
+#define MERGING_US (1500 * MS)
 
 static struct auditor {
     const struct site *site;

@@ -116,8 +116,12 @@ static void draw_observation_settings(void)
 {
     struct observation_settings *settings = &run.observing;
 
-    settings->anchor_interval_s = one_in(4) ? 600 : draw_scale(2, 16);
-    settings->horizon_s = run_has("short horizon", 4) ? draw(5, 20) : 7 * 86400;
+    settings->anchor_interval_s = one_in(3) ? 600 : draw_scale(2, 16);
+    settings->horizon_s = 7 * 86400;
+    if (run_has("short horizon", 4)) {
+        settings->anchor_interval_s = draw(1, 4);
+        settings->horizon_s = draw(5, 8);
+    }
     settings->quota = run_has("small quotas", 4) ? draw(32, 96) * KIB : 0;
     settings->drops_history = run_has("dropped history", 2);
 }
