@@ -20,6 +20,7 @@ from new_cluster import expect_defaults, expect_epoch, expect_node_refuses, remo
 from programs import run_c, run_python
 from recovered import check_recovery
 from scenario_0_2 import ORDER
+from stalled import MIXTURE, check_stalled, run_client
 from stored import JOURNAL_LEASE, complete_proposal
 
 # Everything in the fixture that can expire has expired by then.
@@ -69,6 +70,7 @@ def lead_and_commit(cluster, node, label):
 
 def anchor_together(cluster):
     """Four anchors, so that each validator has the first turn to propose one."""
+    run_client(cluster, TODAY, MIXTURE)
     for node in cluster.nodes:
         cluster.run("observe", "put", "1", "--kind", "once:note", "--id", node, "--node", node)
         wait_until(lambda n=node: cluster.run("observe", "anchor", "--node", n, "--timeout", "25s"))
@@ -327,6 +329,12 @@ def check_upgrade_and_pruning(report, fixture):
     check_long_life(report, fixture, release, lambda cluster: move_to_rules(cluster, 3))
 
 
+def check_stalled_upgrade(report, fixture):
+    with report.step(f"{fixture.name}: is built"):
+        release = build_release(fixture)
+    check_stalled(report, fixture.name, release)
+
+
 def main():
     known = {fixture.name: fixture for fixture in releases()}
     parser = argparse.ArgumentParser(prog="tests/released/mixed", description=__doc__)
@@ -341,6 +349,8 @@ def main():
         report.part(check_release, known[name])
         report.part(check_new_cluster, known[name])
         report.part(check_old_client_after_recovery, known[name])
+        if name == "0.3.0":
+            report.part(check_stalled_upgrade, known[name])
         if not known[name].is_of_0_2:  # later fixtures are pruned already
             report.part(check_upgrade_and_pruning, known[name])
     report.finish()
