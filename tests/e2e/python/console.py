@@ -223,7 +223,7 @@ class Console(Case):
         self.look("observations")
 
     def test_5_a_file_opens_as_text_or_is_saved(self):
-        author = self.caller("reporter", "--right", "observe/put")
+        author = self.caller("reporter", "--prefix", "logs/", "--right", "observe/put")
         command("key", "name", author.get("caller")["key"], "Mara <b>")
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.browser.call("Page.setDownloadBehavior", behavior="allow", downloadPath=str(folder))
