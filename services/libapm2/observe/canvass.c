@@ -82,7 +82,7 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
     struct canvass *canvass = OWNER_OF(fanout, struct canvass, fanout);
     struct canvass_seat *own = &canvass->seats[seat];
 
-    (void)now_ms;
+    own->heard_ms = now_ms;
     *suspicion_of(canvass, seat) = 0;
     canvass->busy &= ~seat_bit(seat);
     canvass->refused &= ~seat_bit(seat);
@@ -201,6 +201,18 @@ bool canvass_gather(struct canvass *canvass, uint32_t n_wanted, uint64_t now_ms)
             now_ms >= *suspicion_of(canvass, i))
             *suspicion_of(canvass, i) = now_ms + SUSPECT_MS;
     return true;
+}
+
+bool canvass_has_busy_node(const struct canvass *canvass, uint64_t now_ms)
+{
+    const uint64_t patience_ms =
+        RETRY_PATIENCE_MS + canvass->hold_ms + seats_of(canvass)->allowance_ms;
+
+    for (uint64_t left = canvass->busy; left != 0; left &= left - 1)
+        if (now_ms < canvass->seats[seats_first(left)].heard_ms + patience_ms)
+            return true;
+    /* The link to a node that has no free connection pauses for longer than that. */
+    return (canvass->busy & seats_where(seats_of(canvass), link_is_over_limit)) != 0;
 }
 
 uint32_t canvass_explain(const struct canvass *canvass, struct apm2_error_detail *ret_detail)

@@ -23,7 +23,7 @@ struct canvass {
     bool was_reseated;                /* after requests had left */
     struct canvass_seat {
         json_t *answer;
-        uint64_t called_ms;
+        uint64_t called_ms, heard_ms;
         struct apm2_error_detail why; /* its last refusal */
     } *seats;
 };
@@ -35,6 +35,8 @@ void canvass_release(struct canvass *canvass);
 void canvass_collect(struct canvass *canvass, uint64_t now_ms);
 /* True: so many have answered, or no further answer is to be expected soon. */
 bool canvass_gather(struct canvass *canvass, uint32_t n_wanted, uint64_t now_ms);
+/* True if a node has lately answered BUSY, and so may yet take the request. */
+bool canvass_has_busy_node(const struct canvass *canvass, uint64_t now_ms);
 /* The most frequent refusal, or why nobody has answered. Returns how many have refused so. */
 uint32_t canvass_explain(const struct canvass *canvass, struct apm2_error_detail *ret_detail);
 const char *canvass_node(const struct canvass *canvass, uint32_t seat);

@@ -150,13 +150,12 @@ static enum delivery_state await_rules(struct delivery *self, uint64_t now_ms,
 }
 
 /* A node that answers BUSY can be reached, and will take the report in its turn. */
-static bool is_slowed_down(const struct delivery *self)
+static bool is_slowed_down(const struct delivery *self, uint64_t now_ms)
 {
     const struct canvass *canvass = &self->canvass;
     const uint32_t n_wanted = self->copies > 0 ? n_required(self) : canvass->fanout.n_needed;
 
-    return seats_count(canvass->answered) < n_wanted &&
-           (canvass->busy & ~canvass->fanout.silent & ~canvass->fanout.unsent) != 0;
+    return seats_count(canvass->answered) < n_wanted && canvass_has_busy_node(canvass, now_ms);
 }
 
 static enum delivery_state decide(struct delivery *self, bool is_last, uint64_t now_ms,
@@ -165,7 +164,7 @@ static enum delivery_state decide(struct delivery *self, bool is_last, uint64_t 
     struct canvass *canvass = &self->canvass;
     const uint32_t n_refusals = canvass->refused != 0 ? canvass_explain(canvass, why) : 0;
     const bool is_sure = n_refusals >= canvass->fanout.n_needed;
-    const bool waits = !is_last && !is_sure && is_slowed_down(self);
+    const bool waits = !is_last && !is_sure && is_slowed_down(self, now_ms);
 
     if (is_sure && refusal_in(why).err == APM_ERR_ALREADY_SET)
         return DELIVERY_REFUSED;
