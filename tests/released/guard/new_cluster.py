@@ -76,21 +76,21 @@ def observe_for_proofs(cluster, other_key, rules):
 
 def verify_proofs(cluster, release, fixture, rules=5):
     """Today's command gets the proofs, and both verifiers of the release accept them."""
-    work = cluster.work
+    work, name, request = cluster.work, f"audited{rules}", f"audited{rules}/1"
     folder = Path(tempfile.mkdtemp(dir=work.dir))
     approver, proof = folder / "approver.pem", folder / "proof.json"
     cluster.run("key", "new", "--output", approver)
-    cluster.run("approval", "policy", "audited", "--need", "1", "--approver", approver)
-    cluster.run("object", "step", "audited/1", "AdjudicationRequested", '{"action": {"n": 1}}')
-    cluster.run("approval", "approve", "audited/1", "--yes", "--key", approver)
-    token = cluster.ask("lease", "issue", "audited", "--holder", "a", "--ttl", "1h")["token"]
+    cluster.run("approval", "policy", name, "--need", "1", "--approver", approver)
+    cluster.run("object", "step", request, "AdjudicationRequested", '{"action": {"n": 1}}')
+    cluster.run("approval", "approve", request, "--yes", "--key", approver)
+    token = cluster.ask("lease", "issue", name, "--holder", "a", "--ttl", "1h")["token"]
     claims = [
-        ["--lease", "audited"],
+        ["--lease", name],
         ["--seq", token, "--content"],
-        ["--object", "audited/1", "--without-voters"],
+        ["--object", request, "--without-voters"],
     ]
     if fixture.is_of_0_3:
-        claims.append(["--object", "audited/1"])
+        claims.append(["--object", request])
         observe_for_proofs(cluster, approver, rules)
         claims.append(["--observation", "audited"])
     for claim in claims:
