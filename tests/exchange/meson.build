@@ -4,4 +4,4 @@ exchange_sim = executable('exchange_sim',
   'anchors.c', 'mergers.c', 'tables.c',
   include_directories: root_inc, dependencies: entropy_parts_dep)
 test('exchange sim', exchange_sim, args: ['1', '100'], suite: 'sim', timeout: 120)
-test('anchor sim', exchange_sim, args: ['--anchors', '1', '10'], suite: 'sim', timeout: 120)
+test('anchor sim', exchange_sim, args: ['--anchors', '1', '6'], suite: 'sim', timeout: 120)

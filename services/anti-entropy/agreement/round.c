@@ -11,17 +11,44 @@
 #define VOTES_MS 10000u
 #define SUBMIT_MS 5000u
 #define ORDERING_MS 30000u
+/* Many small reports take far longer to merge one by one than together. */
+#define ESTIMATE_MAX_MS 20000u
 #define GAP_MIN_MS 1000u
 #define JUDGE_AGAIN_MS 20u
 /* Computing anchors takes at most about one part in so many of the worker's time. */
 #define DUTY 4u
 
+static uint64_t longer(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+static uint64_t shorter(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms < b_ms ? a_ms : b_ms;
+}
+
+/* How long a peer may be silent because it computes the next state. */
+static uint64_t computing_ms(const struct anchor_round *round, const struct anchor_view *view)
+{
+    return longer(view->draft_ms, round->progress.estimate_ms);
+}
+
+/* Costly anchors in a row leave time for other work, but a single one does not delay a small one.
+ */
+static uint64_t rest_ms(const struct anchor_round *round, const struct anchor_view *view)
+{
+    return GAP_MIN_MS +
+           2 * shorter(round->last_draft_ms, longer(round->earlier_draft_ms, view->next_draft_ms));
+}
+
 static bool is_present(const struct anchor_round *round, const struct anchor_view *view, uint32_t i)
 {
     const struct round_peer *peer = &round->peers[i];
 
-    return i == view->self || (peer->called_number == round->number &&
-                               view->now_ms < peer->heard_ms + PRESENT_MS + 2 * view->draft_ms);
+    return i == view->self ||
+           (peer->called_number == round->number &&
+            view->now_ms < peer->heard_ms + PRESENT_MS + 2 * computing_ms(round, view));
 }
 
 static uint32_t count_present(const struct anchor_round *round, const struct anchor_view *view)
@@ -42,7 +69,7 @@ static uint64_t turn_ms(const struct anchor_round *round, const struct anchor_vi
     MUST(validator < view->n);
     for (uint64_t i = round->number; i % view->n != validator; i++)
         if (is_present(round, view, (uint32_t)(i % view->n)))
-            at_ms += PROPOSER_TURN_MS + 2 * view->draft_ms;
+            at_ms += PROPOSER_TURN_MS + 2 * computing_ms(round, view);
     return at_ms;
 }
 
@@ -144,8 +171,9 @@ static void give_up(struct anchor_round *round, const struct anchor_view *view)
 void round_proposed(struct anchor_round *round, const struct anchor_view *view,
                     const struct own_proposal *proposal)
 {
-    round->attempt = (struct round_attempt){
-        .proposal = *proposal, .end_ms = view->now_ms + VOTES_MS + DUTY * view->draft_ms};
+    round->attempt = (struct round_attempt){.proposal = *proposal,
+                                            .end_ms = view->now_ms + VOTES_MS +
+                                                      DUTY * computing_ms(round, view)};
     if (proposal->is_made)
         return;
     setbacks_add(&round->setbacks, proposal->author);
@@ -183,6 +211,7 @@ static struct round_action lead(struct anchor_round *round, const struct anchor_
 static void begin_number(struct anchor_round *round, const struct anchor_view *view)
 {
     round->number = view_next_number(view);
+    round->earlier_draft_ms = round->last_draft_ms;
     round->progress = (struct round_progress){.has_begun = false};
     round->attempt.proposal.is_made = false;
     setbacks_renew(&round->setbacks, view);
@@ -195,10 +224,15 @@ struct round_action round_next(struct anchor_round *round, const struct anchor_v
 
     if (round->number != view_next_number(view))
         begin_number(round, view);
+    if (!progress->has_begun)
+        round->last_draft_ms = view->draft_ms;
+    if (progress->quorum_ms == 0)
+        progress->estimate_ms = shorter(view->next_draft_ms, ESTIMATE_MAX_MS);
     const uint32_t n_present = count_present(round, view);
     const bool is_called = progress->has_begun || is_needed || n_present > 1;
-    if (!is_called || !view->is_current ||
-        view->now_ms < view->adopted_ms + GAP_MIN_MS + 2 * view->draft_ms)
+    const bool is_resting =
+        !progress->has_begun && view->now_ms < view->adopted_ms + rest_ms(round, view);
+    if (!is_called || !view->is_current || is_resting)
         return (struct round_action){.kind = ROUND_WAIT};
     progress->has_begun = true;
     if (view->now_ms >= progress->call_ms) {

@@ -38,10 +38,12 @@ struct own_proposal {
 
 /* Begins as zeros. */
 struct anchor_round {
-    uint64_t number; /* of the next anchor */
+    uint64_t number;                          /* of the next anchor */
+    uint64_t last_draft_ms, earlier_draft_ms; /* of the two anchors before it */
     struct round_progress {
         bool has_begun;
-        uint64_t quorum_ms;           /* when a quorum had called; 0: not yet */
+        uint64_t quorum_ms;   /* when a quorum had called; 0: not yet */
+        uint64_t estimate_ms; /* the view's next_draft_ms until then, so that turns do not recede */
         uint64_t call_ms, propose_ms; /* not before */
         uint64_t served; /* a bit for each peer of which this node has signed a proposal */
         uint32_t n_failures;

@@ -55,9 +55,10 @@ struct anchor_view {
     /* The merged state. */
     const struct wire_feed_manifest *base;
     struct hash base_id;
-    bool is_current;     /* the next anchor may build on the base */
-    uint64_t adopted_ms; /* when the base was adopted or loaded */
-    uint64_t draft_ms;   /* how long it last took to compute an anchor's state */
+    bool is_current;        /* the next anchor may build on the base */
+    uint64_t adopted_ms;    /* when the base was adopted or loaded */
+    uint64_t draft_ms;      /* how long it last took to compute an anchor's state */
+    uint64_t next_draft_ms; /* an estimate of that from the unanchored records */
     uint64_t expiry_ms; /* the horizon from which something can be forgotten; UINT64_MAX: nothing */
     bool is_short_of_room;
     uint32_t n_feeds;

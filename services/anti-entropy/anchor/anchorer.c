@@ -54,6 +54,7 @@ static struct anchor_view view_without_feeds(const struct anchorer *anchorer)
         .is_current = follower_is_current(follower),
         .adopted_ms = state->adopted_ms,
         .draft_ms = state->draft_ms,
+        .next_draft_ms = state->unanchored_ms,
         .expiry_ms = state->expiry_ms,
         .is_short_of_room = state->is_short_of_room,
         .do_all_answer = follower_hears_all(follower),

@@ -95,6 +95,7 @@ START_TEST(a_node_joins_in_once_it_is_current_and_rested)
     view.is_current = true;
     view.adopted_ms = view.now_ms;
     view.draft_ms = 100;
+    view.next_draft_ms = 500;
     ck_assert_uint_eq(until(ROUND_CALL), 1200);
     ck_assert(!round_take_call(&agreed, &view, 1, 4));
     ck_assert(!round_take_call(&agreed, &view, 1, 5));
@@ -118,6 +119,37 @@ START_TEST(nothing_is_computed_without_a_quorum)
     ck_assert_uint_eq(until(ROUND_PROPOSE), 0);
     view.now_ms++;
     ck_assert_uint_eq(until(ROUND_PROPOSE), NEVER);
+}
+END_TEST
+
+START_TEST(one_costly_anchor_does_not_delay_the_next)
+{
+    static const uint64_t drafts_ms[] = {9000, 8000, 10, 9000},
+                          rests_ms[] = {1000, 17000, 1020, 1020};
+
+    for (size_t i = 0; i < N_ELEMENTS(drafts_ms); i++) {
+        view.draft_ms = drafts_ms[i];
+        if (i > 0)
+            (void)until(ROUND_CALL);
+        view.ledger_number++;
+        view.adopted_ms = view.now_ms;
+        ck_assert_uint_eq(until(ROUND_CALL), rests_ms[i]);
+    }
+}
+END_TEST
+
+START_TEST(a_bulk_load_lengthens_turns_and_presence)
+{
+    view.ledger_number = 6; /* n3 goes first, and is silent while it computes */
+    view.next_draft_ms = 7000;
+    (void)until(ROUND_CALL);
+    (void)round_next(&agreed, &view, false);
+    callers = 0x6;
+    view.next_draft_ms = HOUR_MS;
+    ck_assert_uint_eq(until(ROUND_PROPOSE), 2000 + 14000 + 300);
+    view.ledger_number = 10;
+    callers = 0xe;
+    ck_assert_uint_eq(until(ROUND_PROPOSE), 2000 + 40000 + 300);
 }
 END_TEST
 
@@ -247,6 +279,8 @@ UNIT_MAIN("anchor_round", reset, NULL, {
     tcase_add_test(tc, a_need_begins_the_calls_and_only_an_anchor_ends_them);
     tcase_add_test(tc, a_node_joins_in_once_it_is_current_and_rested);
     tcase_add_test(tc, nothing_is_computed_without_a_quorum);
+    tcase_add_test(tc, one_costly_anchor_does_not_delay_the_next);
+    tcase_add_test(tc, a_bulk_load_lengthens_turns_and_presence);
     tcase_add_test(tc, present_validators_take_turns);
     tcase_add_test(tc, a_proposal_is_judged_in_its_turn_and_once);
     tcase_add_test(tc, each_peer_delays_this_node_once);
