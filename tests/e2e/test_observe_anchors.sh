@@ -73,13 +73,22 @@ wait "$restart"
 
 # ---- without a quorum, reads survive a restart, and the missing anchor shows ----
 
+must put --kind Note --id later 1
+wait_until 60 "a later value on all nodes" has_value later 1 "${NODES[@]}"
 exchange stop n2 n3 n4
 exchange restart n1
 wait_until 30 "a read without a quorum" has_value job 7 n1
 shows n1 '.anchor_overdue_ms == 0' || fail "an idle node waits for an anchor"
 apm2 --node n1 --timeout 2s observe anchor >anchor.log 2>&1 && fail "an anchor without a quorum"
 wait_until 30 "an overdue anchor" shows n1 '.anchor_overdue_ms > 0'
+apm2 --node n1 --timeout 120s observe anchor >anchor.log 2>&1 &
+anchoring=$!
+apm2 --timeout 120s proof get --observation later --output later.json >later.log 2>&1 &
+proving=$!
+wait_until 60 "the command waits longer than one request" grep -q 'still waiting' anchor.log
 exchange start n2 n3 n4
+wait "$anchoring" || fail "observe anchor gave up: $(<anchor.log)"
+wait "$proving" || fail "proof get gave up: $(<later.log)"
 wait_until 60 "the anchor" shows n1 '.anchor_overdue_ms == 0'
 
 # ---- a merge that hangs ----

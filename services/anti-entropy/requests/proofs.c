@@ -59,8 +59,11 @@ static void name_anchor(struct reading *reading)
     reading->next.size = 0;
 }
 
+/* A caller whose "wait_ms" is longer than one request may wait gets the number of the "awaited"
+ * anchor, and asks again with it. */
 enum apm_err lookup_anchor(struct reading *reading)
 {
+    const uint64_t wait_ms = json_u64(reading->args, "wait_ms");
     const struct merged_state *state = reading->state;
 
     if (reading->request->relay.tenant != 0)
@@ -69,9 +72,17 @@ enum apm_err lookup_anchor(struct reading *reading)
     if (!state->config.has_anchors)
         return explain(&reading->detail, APM_ERR_REJECTED, REPORT_RULES_TEXT);
     name_anchor(reading);
-    if (awaits_anchor(reading, ANCHOR_WAIT_MS, 0) ||
+    if (reading->request->seen == 0)
+        reading->request->seen = json_u64(reading->args, "awaited");
+    if (awaits_anchor(reading, wait_ms > 0 && wait_ms < ANCHOR_WAIT_MS ? wait_ms : ANCHOR_WAIT_MS,
+                      0) ||
         state->base.is.number >= reading->request->seen)
         return APM_OK;
+    if (wait_ms > ANCHOR_WAIT_MS) {
+        json_object_set_new(reading->answer, "awaited",
+                            json_integer((json_int_t)reading->request->seen));
+        return APM_OK;
+    }
     return explain(&reading->detail, APM_ERR_TIMED_OUT,
                    "no anchor was made in time: it needs consensus and anti-entropy on a quorum of "
                    "the validators");

@@ -1,17 +1,47 @@
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
 #include "services/cli/cluster/observation.h"
+#include "services/cli/line/parse_value.h"
 #include "services/cli/observe/observer.h"
+
+#define TIMEOUT_MS 30000u
+#define REPLY_MS 500u
+
+/* The node holds each request for at most 20 s, and ends the last one when the time is up. */
+static json_t *await_anchor(const struct invocation *invocation, uint64_t end_ms,
+                            struct command_error *error)
+{
+    struct invocation each = *invocation;
+    char timeout[32];
+
+    each.option[OPTION_timeout] = timeout;
+    for (uint64_t awaited = 0;;) {
+        const uint64_t now_ms = clock_mono_ms(), left_ms = end_ms > now_ms ? end_ms - now_ms : 1;
+        (void)snprintf(timeout, sizeof(timeout), "%llums", (unsigned long long)left_ms + REPLY_MS);
+        json_t *answer =
+            observation_query(&each,
+                              json_pack("{s:s, s:I, s:I}", "op", "anchor", "wait_ms",
+                                        (json_int_t)left_ms, "awaited", (json_int_t)awaited),
+                              NULL, error);
+        awaited = json_u64(answer, "awaited");
+        if (awaited == 0)
+            return answer;
+        json_decref(answer);
+        if (!say_is_json(invocation))
+            (void)fprintf(stderr, "still waiting for anchor %llu\n", (unsigned long long)awaited);
+    }
+}
 
 int cmd_observe_anchor(const struct invocation *invocation)
 {
-    struct invocation patient = *invocation;
     struct command_error error = {0};
+    uint64_t timeout_ms = 0;
 
-    if (!has_option(invocation, OPTION_timeout))
-        patient.option[OPTION_timeout] = "30s";
-    json_t *made = observation_query(&patient, json_pack("{s:s}", "op", "anchor"), NULL, &error);
+    if (parse_timeout(invocation, TIMEOUT_MS, &timeout_ms, &error) != APM_OK)
+        return say_error(invocation, &error);
+    json_t *made = await_anchor(invocation, clock_mono_ms() + timeout_ms, &error);
     if (made != NULL && say_is_json(invocation))
         observer_print_json(made);
     else if (made != NULL)
