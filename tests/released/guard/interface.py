@@ -19,7 +19,7 @@ from harness import PATIENCE_S, Failure, execute, expect
 
 # These kinds are read from a running cluster, all others from the build and its sources.
 LIVE_KINDS = ("exit", "json", "environment", "route", "metric")
-RANGE = re.compile(r"(.*) (\d+)\.\.(\d+)")
+RANGE = re.compile(r"(.*) (-?\d+)\.\.(\d+)")
 
 
 def kind_of(fact):
