@@ -6,6 +6,8 @@
 #define PASSING_MS 1000u
 /* A slice's queries, however little it merges. */
 #define QUERIES_WORK 32u
+/* More than admission lets into one queue. */
+#define ITEMS_COMPARED_MAX 12000u
 
 bool awaited_read(struct merged_state *state, const struct awaited *awaited)
 {
@@ -37,13 +39,15 @@ bool awaited_read(struct merged_state *state, const struct awaited *awaited)
 static bool is_awaited(const struct merged_state *state, const struct merge_queue *queue,
                        const struct awaited *awaited, uint64_t serial)
 {
+    uint32_t n_items_left = ITEMS_COMPARED_MAX;
+
     if (!state->slicer.merge.is_lawful && queue->progress.sweep.up_to != 0 && serial > 1 &&
-        backlog_job_touches(queue->first, &awaited->ids))
+        backlog_job_touches(queue->first, &awaited->ids, &n_items_left))
         return true;
     for (const struct merge_job *job = queue->first; job != NULL && job->serial < serial;
          job = job->next)
         if ((awaited->tenant != 0 && job->tenant == awaited->tenant) ||
-            backlog_job_touches(job, &awaited->ids))
+            backlog_job_touches(job, &awaited->ids, &n_items_left))
             return true;
     return false;
 }

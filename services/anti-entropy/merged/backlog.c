@@ -177,12 +177,26 @@ void backlog_drop(struct backlog *backlog, struct feed_jobs *feed)
     (void)backlog_restart(backlog, feed, UINT64_MAX);
 }
 
-bool backlog_job_touches(const struct merge_job *job, const struct id_range *ids)
+static bool overlap(struct span first, struct span last, const struct id_range *ids)
 {
-    const struct span first = span_of(job->ids, job->first_id_size);
-    const struct span last = span_of(job->ids + first.size, job->last_id_size);
-
     return entry_key_cmp(last, ids->first) >= 0 &&
            (entry_key_cmp(first, ids->last) <= 0 ||
             (ids->is_prefix && entry_key_begins(first, ids->last)));
+}
+
+bool backlog_job_touches(const struct merge_job *job, const struct id_range *ids,
+                         uint32_t *n_items_left)
+{
+    const struct span first = span_of(job->ids, job->first_id_size);
+    struct wire_reported item;
+
+    if (!overlap(first, span_of(job->ids + first.size, job->last_id_size), ids))
+        return false;
+    if (job->decoded == NULL || job->n_items < 2 || job->n_items > *n_items_left)
+        return true;
+    *n_items_left -= job->n_items;
+    for (size_t cursor = 0; report_next(&job->decoded->carried.report, &cursor, &item);)
+        if (overlap(item.id, item.id, ids))
+            return true;
+    return false;
 }

@@ -74,6 +74,9 @@ struct id_range {
     struct span first, last;
     bool is_prefix;
 };
-bool backlog_job_touches(const struct merge_job *job, const struct id_range *ids);
+/* Looks at single items while `n_items_left` lasts, and otherwise goes by the job's lowest and
+ * highest id. */
+bool backlog_job_touches(const struct merge_job *job, const struct id_range *ids,
+                         uint32_t *n_items_left);
 
 #endif

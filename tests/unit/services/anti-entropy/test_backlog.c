@@ -77,8 +77,30 @@ START_TEST(a_read_waits_only_for_its_own_ids)
     const struct span id = log_text(reads[_i].id);
 
     add(1, 1, 100);
-    ck_assert(backlog_job_touches(feed.first, &(struct id_range){id, id, reads[_i].is_prefix}) ==
-              reads[_i].touches);
+    ck_assert(backlog_job_touches(feed.first, &(struct id_range){id, id, reads[_i].is_prefix},
+                                  &(uint32_t){0}) == reads[_i].touches);
+}
+END_TEST
+
+START_TEST(a_read_passes_a_report_whose_ids_only_surround_its_own)
+{
+    const struct id_range between = {log_text("b/3"), log_text("b/3"), false},
+                          last = {log_text("b/5"), log_text("b/5"), false};
+    uint8_t bytes[2][32];
+    struct span items[2];
+    uint32_t n_left = 5;
+
+    for (size_t i = 0; i < 2; i++)
+        items[i] = span_of(
+            bytes[i], wire_encode(WIRE_reported,
+                                  &(struct wire_reported){.id = log_text(i == 0 ? "b/2" : "b/5")},
+                                  bytes[i], 32));
+    add(1, 1, 100);
+    feed.first->n_items = 2;
+    feed.first->decoded->carried.report.items = (struct blobs){.n = 2, .items = items};
+    ck_assert(!backlog_job_touches(feed.first, &between, &n_left));
+    ck_assert(backlog_job_touches(feed.first, &last, &n_left));
+    ck_assert(backlog_job_touches(feed.first, &between, &n_left));
 }
 END_TEST
 
@@ -86,4 +108,5 @@ UNIT_MAIN("backlog", NULL, drop_all, {
     tcase_add_loop_test(tc, tenants_take_turns_and_an_anchor_leaves_the_later_records, 0, 2);
     tcase_add_test(tc, memory_is_bounded);
     tcase_add_loop_test(tc, a_read_waits_only_for_its_own_ids, 0, N_ELEMENTS(reads));
+    tcase_add_test(tc, a_read_passes_a_report_whose_ids_only_surround_its_own);
 })
