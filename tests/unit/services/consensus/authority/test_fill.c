@@ -62,7 +62,29 @@ START_TEST(ended_capabilities_count_as_free)
 }
 END_TEST
 
+START_TEST(the_busiest_live_delegate_without_a_quota_is_named)
+{
+    struct world *world = crowd_world(RULES_LIMITS, (struct authority_limits){.leases = 60});
+    union event_payload limited = {.CapabilityGranted = {.capability_id = text("limited"),
+                                                         .subject = actor_key(4),
+                                                         .leases_max = 30}};
+
+    add_rights(&limited.CapabilityGranted.rights, "*/*");
+    ck_assert_int_eq(world_do(world, 0, EVENT_CapabilityGranted, &limited), OUTCOME_APPLIED);
+    ck_assert_int_eq(do_grant(world, 0, "busy", 2, "*/*"), OUTCOME_APPLIED);
+    ck_assert_int_eq(do_grant(world, 0, "quiet", 3, "*/*"), OUTCOME_APPLIED);
+    ck_assert_uint_eq(crowd_add(world, 2, EVENT_LeaseIssued, 0, 15), 15);
+    ck_assert_uint_eq(crowd_add(world, 3, EVENT_LeaseIssued, 20, 21), 1);
+    ck_assert_uint_eq(crowd_add(world, 4, EVENT_LeaseIssued, 30, 50), 20);
+    const struct fill fill = authority_fill(world->authority, LIMIT_leases_max);
+    ck_assert(span_eq(fill.capability, text("busy")) && fill.n == 15 && fill.max == 15);
+    ck_assert_int_eq(do_revoke(world, 0, "busy"), OUTCOME_APPLIED);
+    ck_assert_int_eq(authority_fill(world->authority, LIMIT_leases_max).bound, FILL_OF_ROOT);
+}
+END_TEST
+
 UNIT_MAIN("fill", NULL, worlds_end, {
     tcase_add_loop_test(tc, it_rises_to_the_first_refusal, 0, N_ELEMENTS(rows));
     tcase_add_test(tc, ended_capabilities_count_as_free);
+    tcase_add_test(tc, the_busiest_live_delegate_without_a_quota_is_named);
 })

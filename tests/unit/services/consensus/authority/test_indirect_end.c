@@ -3,6 +3,8 @@
 #include "services/consensus/authority/indirect_end.h"
 
 #include "services/consensus/authority/row_walk.h"
+#include "services/consensus/authority/heir_changes.h"
+#include "services/consensus/authority/lease.h"
 #include "tests/support/authority_blocks.h"
 #include "tests/support/lease_rig.h"
 #include "tests/support/validators_world.h"
@@ -505,6 +507,67 @@ START_TEST(random_histories_change_no_list)
 }
 END_TEST
 
+/* ---- the height of a change ---- */
+
+/* An earlier height would give wrong lists, and a later one would restart lists without need. */
+static void expect_heir(struct world *world, bool has_heir, uint64_t n_blocks_ago)
+{
+    struct authority *state = (struct authority *)(uintptr_t)world->authority;
+
+    apply_all(world);
+    /* In a larger table, the search for released leases would not have come so far. */
+    state->cleanup.next_slot = 0;
+    state->cleanup.n_left = state->lease_table.capacity;
+    const struct heir_answer answer =
+        heir_changes_ask(state, &state->leases[lease_find(state, KERNEL_SPACE, text("w/0"))]);
+    ck_assert_int_eq(answer.has_heir, has_heir);
+    ck_assert_uint_eq(answer.since_height, world->height - n_blocks_ago);
+}
+
+/* The heir's team fills its quota, or else a neighbour leaves it only as much room as it holds. */
+START_TEST(an_heir_changes_in_the_block_in_which_its_share_becomes_full_or_gets_room)
+{
+    const unsigned int filler = _i == 0 ? LEAD : OWNER_A;
+    struct world *world = world_nearly_full(12);
+
+    GRANT(world, OWNER_A, WORKER, "payer");
+    GRANT(world, OWNER_B, LEAD, "team", .leases_max = _i == 0 ? 7 : 0);
+    GRANT(world, LEAD, WORKER, "heir", .from = "team");
+    GRANT(world, OWNER_B, SPARE, "idle");
+    add_issues(world, WORKER, "w/", 1);
+    add_issues(world, LEAD, "l/", 4);
+    apply_all(world);
+    add_revocation(world, OWNER_A, "payer", true);
+    expect_heir(world, true, 0);
+    add_issues(world, filler, "f/", 2);
+    expect_heir(world, true, 1);
+    add_issue(world, filler, "last", NULL);
+    expect_heir(world, false, 0);
+    GRANT(world, OWNER_B, WORKER, "too-young", .leases_max = 1);
+    expect_heir(world, false, 1);
+    expect_heir(world, false, 2);
+    add_release(world, filler, "last");
+    expect_heir(world, true, 0);
+    add_revocation(world, OWNER_B, "too-young", false);
+    expect_heir(world, true, 1);
+}
+END_TEST
+
+START_TEST(a_release_by_t0_after_the_removal_of_the_last_one_restarts_no_list)
+{
+    struct world *world = world_for(0);
+
+    add_issues(world, OWNER_A, "a/", 1);
+    apply_all(world);
+    const struct list before = list_now(world, "");
+    for (unsigned int i = 0; i < 2; i++) {
+        release_by_t0(world);
+        apply_all(world);
+    }
+    ck_assert(is_repeated(world, &before));
+}
+END_TEST
+
 UNIT_MAIN("indirect_end", NULL, worlds_end, {
     tcase_add_loop_test(tc, a_lease_that_loses_its_heir_is_not_omitted, 0, LOSSES);
     tcase_add_loop_test(tc, a_lease_that_gains_an_heir_is_not_revived, 0, 2);
@@ -515,4 +578,7 @@ UNIT_MAIN("indirect_end", NULL, worlds_end, {
     tcase_add_test(tc, a_rewind_of_block_time_omits_no_lease);
     tcase_add_test(tc, thousands_of_ended_sessions_omit_no_lease);
     tcase_add_loop_test(tc, random_histories_change_no_list, 0, 2);
+    tcase_add_loop_test(
+        tc, an_heir_changes_in_the_block_in_which_its_share_becomes_full_or_gets_room, 0, 2);
+    tcase_add_test(tc, a_release_by_t0_after_the_removal_of_the_last_one_restarts_no_list);
 })

@@ -127,9 +127,39 @@ START_TEST(a_transaction_without_names_needs_the_right_too)
 }
 END_TEST
 
+/* "~" is the highest character of a name, and a range without an end has all later names. */
+static const struct {
+    const char *prefix, *from, *to;
+    bool is_allowed;
+} edges[] = {
+    {"a~", "a~", "b", true},  {"a~~", "a~~", "b", true}, {"a~", "a~", "b0", false},
+    {"a~", "a~", "c", false}, {"a~", "a~", "", false},   {"a~", "a}", "b", false},
+    {"~~", "~~", "", true},   {"~~", "~", "", false},    {"ab", "ab", "a", true},
+};
+
+START_TEST(a_range_may_end_just_behind_a_prefix_of_the_highest_characters)
+{
+    struct world *world = world_new();
+    union event_payload grant = {.CapabilityGranted = {.capability_id = text("a"),
+                                                       .subject = actor_key(TENANT),
+                                                       .resource_prefix = text(edges[_i].prefix)}};
+    const struct object_edit edit = {
+        .action = OBJECT_DELETE_RANGE, .name = text(edges[_i].from), .to = text(edges[_i].to)};
+
+    add_rights(&grant.CapabilityGranted.rights, "object/*");
+    EXPECT(world_do(world, 0, EVENT_CapabilityGranted, &grant), APPLIED);
+    (void)world_bundle(world, TENANT);
+    add_edits_as(world, EVENT_ObjectsTransacted, &(struct object_edits){1, {edit}}, 0);
+    ck_assert_int_eq(apply_judged(world),
+                     edges[_i].is_allowed ? OUTCOME_APPLIED : OUTCOME_NO_RIGHT);
+}
+END_TEST
+
 UNIT_MAIN("permit", NULL, worlds_end, {
     tcase_add_loop_test(tc, only_a_right_lets_content_in, 0, N_ELEMENTS(bundles));
     tcase_add_test(tc, a_right_ends_by_the_clock_and_then_nothing_is_told);
     tcase_add_loop_test(tc, a_range_needs_the_right_for_all_its_names, 0, N_ELEMENTS(ranges));
     tcase_add_test(tc, a_transaction_without_names_needs_the_right_too);
+    tcase_add_loop_test(tc, a_range_may_end_just_behind_a_prefix_of_the_highest_characters, 0,
+                        N_ELEMENTS(edges));
 })

@@ -31,8 +31,9 @@ static const char *load(void)
     struct codec codec = {.source = &(struct codec_source){state_bytes_next, &left}};
 
     ck_assert_ptr_ne(arena, MAP_FAILED);
-    (void)execution_load(arena, world->arena_size, &world->genesis, &(struct slot_seed){{7}},
-                         &codec);
+    const struct execution *loaded =
+        execution_load(arena, world->arena_size, &world->genesis, &(struct slot_seed){{7}}, &codec);
+    ck_assert_int_eq(loaded != NULL, codec_is_good(&codec));
     ck_assert_int_eq(munmap(arena, world->arena_size), 0);
     return codec_end(&codec) != NULL ? codec.fault : "";
 }
@@ -331,6 +332,97 @@ START_TEST(a_state_fits_its_genesis)
 }
 END_TEST
 
+/* A forked process saves the state, and each page that it wrote to would have to be copied. */
+START_TEST(saving_writes_nothing_to_the_state)
+{
+    ck_assert_int_eq(mprotect(world->arena, world->arena_size, PROT_READ), 0);
+    ck_assert_str_eq(save(), "");
+}
+END_TEST
+
+/* Keys, hashes and texts are each read at once, so only their first bytes are tried. */
+static size_t next_to_damage(size_t at)
+{
+    const uint8_t *bytes = saved.data;
+
+    for (at++; at > 3 && at + 1 < saved.size; at++) {
+        const bool is_dense = bytes[at - 2] >= ' ' && bytes[at - 1] >= ' ' && bytes[at] >= ' ';
+        if (!is_dense && memcmp(&bytes[at - 4], &bytes[at - 3], 5) != 0)
+            break;
+    }
+    return at;
+}
+
+START_TEST(a_state_may_be_cut_off_in_any_field)
+{
+    const size_t size = saved.size;
+
+    for (size_t at = 0; at < size; at = next_to_damage(at + 2)) {
+        saved.size = at;
+        ck_assert_str_eq(load(), "it ends too early");
+        saved.size = size;
+    }
+}
+END_TEST
+
+/* Saves the state, and finds the byte that another valid value of the field would change. */
+static uint8_t *saved_byte_of(uint32_t *field, uint32_t other_value)
+{
+    static uint8_t other[MIB];
+    size_t at = 0;
+
+    WITH(*field, other_value, ck_assert_str_eq(save(), ""));
+    memcpy(other, saved.data, saved.size);
+    ck_assert_str_eq(save(), "");
+    while (at < saved.size && saved.data[at] == other[at])
+        at++;
+    return &saved.data[at];
+}
+
+START_TEST(a_typed_object_has_a_version_and_one_of_its_states)
+{
+    struct typed *typed = typed_at(state, object_slot("orders/1"));
+    struct type_version *const *versions = state->types->shelves[KERNEL_SPACE].versions;
+    uint8_t *its_state = saved_byte_of(&typed->state, (typed->state + 1) % 3);
+    uint8_t *its_version = its_state - 2;
+
+    WITH(*its_version, 0, ck_assert_str_eq(load(), "an object is in no state of its type"));
+    for (*its_state = 3; *its_state <= DEFINITION_STATES_MAX; ++*its_state)
+        ck_assert_str_eq(load(), "an object is in no state of its type");
+    /* The second version would allow less than the first, without being marked as breaking. */
+    REFUSED(versions[1]->definition, versions[0]->definition, "does not fit");
+}
+END_TEST
+
+START_TEST(the_longest_name_of_a_typed_object_is_restored)
+{
+    char name[EVENT_RESOURCE_MAX + 1];
+
+    (void)snprintf(name, sizeof(name), "orders/%0*d", (int)EVENT_RESOURCE_MAX - 7, 0);
+    EXPECT(STEP(world, 0, "shop.Placed", name, CENTS(1)), APPLIED);
+    ck_assert_str_eq(save(), "");
+    ck_assert_str_eq(load(), "");
+}
+END_TEST
+
+START_TEST(entries_have_names_and_owners)
+{
+    REFUSED(capability("side")->id_size, 0, "no id");
+    REFUSED(state->leases[lease_slot("m")].resource_size, 0, "no resource");
+    state->objects.all[object_slot("file-3")].lease_size = 1; /* a zero byte */
+    expect_fault("a lease without an id", "malformed");
+}
+END_TEST
+
+/* The limits were raised, and this process has reserved only what genesis needs. */
+START_TEST(a_state_fits_the_reserved_room)
+{
+    REFUSED(world->genesis.limits.leases, 2, "room");
+    REFUSED(world->genesis.limits.capabilities, 2, "room");
+    REFUSED(world->genesis.limits.objects, 2, "room");
+}
+END_TEST
+
 UNIT_MAIN("state_codec", set_up, worlds_end, {
     tcase_add_test(tc, actors_are_linked_to_their_keys_and_capabilities);
     tcase_add_test(tc, capabilities_are_linked_in_trees_and_lists);
@@ -341,4 +433,10 @@ UNIT_MAIN("state_codec", set_up, worlds_end, {
     tcase_add_test(tc, objects_match_their_leases_payers_and_types);
     tcase_add_test(tc, names_are_valid_and_unique);
     tcase_add_test(tc, a_state_fits_its_genesis);
+    tcase_add_test(tc, saving_writes_nothing_to_the_state);
+    tcase_add_test(tc, a_state_may_be_cut_off_in_any_field);
+    tcase_add_test(tc, a_typed_object_has_a_version_and_one_of_its_states);
+    tcase_add_test(tc, the_longest_name_of_a_typed_object_is_restored);
+    tcase_add_test(tc, entries_have_names_and_owners);
+    tcase_add_test(tc, a_state_fits_the_reserved_room);
 })

@@ -189,6 +189,133 @@ START_TEST(a_recovered_seat_keeps_its_key_and_record_to_itself)
 }
 END_TEST
 
+START_TEST(the_cards_are_listed_by_id_and_then_the_candidates)
+{
+    static const unsigned int listed[] = {0, 1, 10, 2, 3, 6, 5};
+    struct world *world = world_of_validators(4);
+    struct card_view view;
+    uint32_t cursor = 0;
+
+    ck_assert_int_eq(add(world, bytes_of(card_of(10, 0)), 2), OUTCOME_APPLIED);
+    ck_assert_int_eq(enter(world, 10, 0), OUTCOME_APPLIED);
+    for (size_t i = 5; i < N_ELEMENTS(listed); i++)
+        ck_assert_int_eq(add(world, bytes_of(card_of(listed[i], 0)), 2), OUTCOME_APPLIED);
+    for (size_t i = 0; i < N_ELEMENTS(listed); i++) {
+        ck_assert(authority_next_card(world->authority, &cursor, &view));
+        ck_assert(span_eq(view.card, bytes_of(card_of(listed[i], 0))));
+        ck_assert_int_eq(view.is_candidate, i >= 5);
+    }
+    ck_assert(!authority_next_card(world->authority, &cursor, &view));
+}
+END_TEST
+
+/* The last seat's bytes stay behind the end of the list. */
+START_TEST(a_removed_validator_or_candidate_counts_for_nothing)
+{
+    struct world *world = world_of_validators(5);
+    const struct key approvers[] = {validator_key(0, 0), validator_key(1, 0), validator_key(4, 0)};
+    union event_payload payload = {
+        .ObservationsAnchored = {
+            .number = 1, .time_ms = 1, .state = {{1}}, .manifest = {{2}}, .cut = text("cut")}};
+
+    ck_assert_int_eq(add(world, bytes_of(card_of(5, 0)), 2), OUTCOME_APPLIED);
+    for (unsigned int n = 4; n <= 5; n++) {
+        struct wire_card card = card_of(6, 0);
+        const struct wire_bundle_body body = {.actor = validator_key(n, 0), .expiry_height = 99};
+
+        ck_assert_int_eq(remove_validator(world, n, approved_by_t0(2)), OUTCOME_APPLIED);
+        ck_assert_int_eq(remove_validator(world, n, approved_by_t0(2)),
+                         OUTCOME_VALIDATOR_NOT_FOUND);
+        ck_assert_int_eq(authority_judge(world->authority, &body, 99), OUTCOME_UNKNOWN_ACTOR);
+        card.key = body.actor;
+        ck_assert_int_eq(authority_judge_card(world->authority, bytes_of(card)),
+                         OUTCOME_VALIDATOR_KEY_USED);
+    }
+    ck_assert_int_eq(
+        replace(world, EVENT_ValidatorKeyRotated, bytes_of(card_of(4, 1)), instance_of(4, 0)),
+        OUTCOME_VALIDATOR_NOT_FOUND);
+    payload.ObservationsAnchored.signatures = approved_by(approvers, 3);
+    ck_assert_int_eq(world_do(world, 1, EVENT_ObservationsAnchored, &payload),
+                     OUTCOME_NOT_APPROVED);
+}
+END_TEST
+
+START_TEST(a_reinstated_validator_keeps_its_key_and_its_place)
+{
+    struct world *world = world_of_validators(4);
+    struct wire_card card = card_of(1, 0);
+
+    for (unsigned int i = 0; i < 2; i++) {
+        card.instance = instance_of(1, i + 1);
+        ck_assert_int_eq(
+            replace(world, EVENT_ValidatorReinstated, bytes_of(card), instance_of(1, i)),
+            OUTCOME_APPLIED);
+    }
+    const struct span whole = bytes_of(card_of(5, 0));
+    ck_assert_int_eq(add(world, span_of(whole.data, whole.size - 1), 2), OUTCOME_BAD_PAYLOAD);
+}
+END_TEST
+
+/* The new keys of T0 are no strangers once a known key has approved them. */
+START_TEST(at_most_five_approvals_are_by_strangers)
+{
+    static const struct {
+        uint32_t n_validators, n_new, n_strangers;
+        bool is_admitted;
+    } rows[] = {{4, 0, 5, true},  {4, 0, 6, false}, {1, 3, 5, true},
+                {1, 3, 6, false}, {0, 3, 2, true},  {0, 3, 3, false}};
+    const struct key next[] = {t0_key(7), t0_key(8), t0_key(9)};
+    struct world *world = world_of_validators(5);
+    struct key keys[16];
+    uint32_t n = 0;
+
+    ck_assert_int_eq(remove_validator(world, 4, approved_by_t0(2)), OUTCOME_APPLIED);
+    for (uint32_t i = 0; i < rows[_i].n_validators; i++)
+        keys[n++] = validator_key(i, 0);
+    for (uint32_t i = 0; i < rows[_i].n_new; i++)
+        keys[n++] = t0_key(7 + i);
+    for (uint32_t i = 0; i < rows[_i].n_strangers; i++)
+        keys[n++] = validator_key(4 + i, 0);
+    const struct bundle_view *bundle = world_bundle(world, 0);
+    union event_payload payload = {.RootSetChanged = {.keys = span_of(next, sizeof(next)),
+                                                      .threshold = 2,
+                                                      .replaces = {{1}},
+                                                      .expires_at_ms = world->time_ms + SOON_MS,
+                                                      .approvals = approved_by(keys, n)}};
+    world_event(world, EVENT_RootSetChanged, &payload);
+    ck_assert_int_eq(authority_admit(world->authority, bundle, world->height + 1).code,
+                     rows[_i].is_admitted ? OUTCOME_APPLIED : OUTCOME_NOT_APPROVED);
+    (void)world_apply(world);
+    payload.RootSetChanged.threshold = 4;
+    ck_assert_int_eq(change(world, EVENT_RootSetChanged, &payload),
+                     rows[_i].n_new + rows[_i].n_strangers > 5 ? OUTCOME_NOT_APPROVED
+                                                               : OUTCOME_BAD_PAYLOAD);
+}
+END_TEST
+
+/* The name has the place in the payload that a parameter's assignment has. */
+START_TEST(a_name_that_reads_like_a_parameter_changes_no_rules)
+{
+    struct world *world = world_of_validators(4);
+    struct wire_card card = card_of(5, 0);
+    struct members next = {.n = 0};
+
+    card.id = text("rules_version=9");
+    ck_assert_int_eq(add(world, bytes_of(card), 2), OUTCOME_APPLIED);
+    for (uint32_t n_t0 = 1; n_t0 <= 2; n_t0++) {
+        const struct bundle_view *bundle = world_bundle(world, 0);
+        const union event_payload removal =
+            removal_of("rules_version=9", card.instance, approved_by_t0(n_t0));
+
+        next.rules = 77;
+        world_event(world, EVENT_ValidatorRemoved, &removal);
+        ck_assert_int_eq(authority_judge_change(world->authority, bundle, 2, world->time_ms, &next),
+                         n_t0 == 2 ? OUTCOME_APPLIED : OUTCOME_NOT_APPROVED);
+        ck_assert_uint_eq(next.rules, n_t0 == 2 ? world->genesis.parameters.rules_version : 77);
+    }
+}
+END_TEST
+
 UNIT_MAIN("validator_card", NULL, worlds_end, {
     tcase_add_test(tc, two_validators_share_no_key_record_or_port);
     tcase_add_test(tc, a_card_has_an_id_of_1_to_64_bytes);
@@ -198,4 +325,9 @@ UNIT_MAIN("validator_card", NULL, worlds_end, {
     tcase_add_test(tc, a_client_gets_no_anchor_and_no_unapproved_card_ordered);
     tcase_add_loop_test(tc, genesis_has_valid_and_distinct_cards_in_order, 0, 3);
     tcase_add_test(tc, a_recovered_seat_keeps_its_key_and_record_to_itself);
+    tcase_add_test(tc, the_cards_are_listed_by_id_and_then_the_candidates);
+    tcase_add_test(tc, a_removed_validator_or_candidate_counts_for_nothing);
+    tcase_add_test(tc, a_reinstated_validator_keeps_its_key_and_its_place);
+    tcase_add_loop_test(tc, at_most_five_approvals_are_by_strangers, 0, 6);
+    tcase_add_test(tc, a_name_that_reads_like_a_parameter_changes_no_rules);
 })
