@@ -16,7 +16,7 @@ static struct rng slicing; /* changes no result */
 static inline void map_walk(void *context, enum entry_range range, const struct entry_walk *walk)
 {
     (void)context;
-    for (uint32_t at = map_place(span_of(&(uint8_t){range}, 1));
+    for (uint32_t at = map_place(span_of(&(uint8_t){(uint8_t)range}, 1));
          at < map.n && map.rows[at]->key.data[0] == range;) {
         const struct map_row *row = map.rows[at];
         walk->plan(walk->context, row->key, &row->entry);
@@ -137,7 +137,7 @@ static inline struct wire_state_entry row_at(const struct entry_key *key)
 static inline uint32_t count_rows(enum entry_range range)
 {
     return map_place(span_of(&(uint8_t){(uint8_t)(range + 1)}, 1)) -
-           map_place(span_of(&(uint8_t){range}, 1));
+           map_place(span_of(&(uint8_t){(uint8_t)range}, 1));
 }
 
 /* ---- the audit ---- */

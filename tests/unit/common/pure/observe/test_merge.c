@@ -28,7 +28,7 @@ static void remove_at(uint64_t stamp)
 static const struct wire_state_entry *first_of(enum entry_range range)
 {
     ck_assert_uint_gt(count_rows(range), 0);
-    return &map.rows[map_place(span_of(&(uint8_t){range}, 1))]->entry;
+    return &map.rows[map_place(span_of(&(uint8_t){(uint8_t)range}, 1))]->entry;
 }
 
 static void begin(void)
