@@ -77,6 +77,7 @@ class ObservationVectors(Verifiers):
             demands = {name: row[name] for name in ("nonce", "min_epoch") if name in row}
             report = self.report((self.folder / row["file"]).read_bytes(), **demands)
             self.assertEqual(report["sentence"], row["sentence"], row["file"])
+            self.assertEqual(report.get("warning"), row.get("warning"), row["file"])
         files = {path.name for path in self.folder.glob("*.*")} - {"genesis.json", "expected.json"}
         self.assertEqual({row["file"] for row in listed}, files)
 
@@ -131,6 +132,8 @@ class Vectors(ObservationVectors):
         self.assertEqual(json.loads(done.stdout), self.in_c(lease.read_bytes()))
         self.assertEqual(done.returncode, 0)
         self.assertEqual(run(lease, "--min-epoch", "2").returncode, 1)
+        part = ObservationVectors.folder / "total-part.json"
+        self.assertIn("only a part", run(part, genesis=part.with_name("genesis.json")).stdout)
         self.assertEqual(run(lease, genesis=lease).returncode, 78)
 
     def test_an_edited_genesis_is_refused(self):
@@ -296,7 +299,7 @@ class MadeUp(Verifiers):
         for kind, complete in ("set:s", False), ("counter:n", False), ("Note", None):
             report = self.report(state.proof(kind, False))
             self.assertIs(report.get("complete"), complete)
-            self.assertEqual("only a part" in report["sentence"], complete is False)
+            self.assertEqual("only a part" in report.get("warning", ""), complete is False)
             self.assertNotIn("total", report)
 
     def test_no_entry_of_a_complete_proof_can_be_deleted_repeated_or_swapped(self):

@@ -237,7 +237,9 @@ static void describe(const struct observation_check *check, const json_t *first,
     buf_printf(&out, ", say the validators of epoch %" PRIu64 "; --json shows the values",
                json_u64(report, "epoch"));
     if (check->has_parts && !is_whole)
-        buf_printf(&out, ", which may be only a part of the set or the total");
+        json_object_set_new(report, "warning",
+                            json_string("this may be only a part of the set or the total: ask for "
+                                        "a proof with --complete"));
     if (check->has_parts)
         json_object_set_new(report, "complete", json_boolean(is_whole));
     json_object_update_new(report, json_pack("{s:s, s:{s:I, s:I}}", "sentence", buf_str(&out),

@@ -120,6 +120,8 @@ static enum apm_err hand_over(const struct invocation *invocation, const char *t
         output_json(report);
     else if (err == APM_OK)
         (void)printf("%s\n", json_text(report, "sentence"));
+    if (err == APM_OK && !say_is_json(invocation) && json_object_get(report, "warning") != NULL)
+        (void)printf("warning: %s\n", json_text(report, "warning"));
     return err;
 }
 

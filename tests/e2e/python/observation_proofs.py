@@ -95,6 +95,8 @@ class Proofs(Case):
         has_author = {one["value"]: one["author"] != "" for one in report["observations"]}
         self.assertEqual(has_author, {1001: False, -300: False, 20: True})
         self.assertIs(self.verified(part := self.seen.prove("bill"))["complete"], False)
+        said = command("proof", "verify", "proof.json", "--genesis=genesis.json")
+        self.assertIn("only a part", said)
         self.refused("BAD_INPUT", self.seen.prove, "bill", complete=True)
         keep_as_vector("total-complete", text)
         keep_as_vector("total-part", part)

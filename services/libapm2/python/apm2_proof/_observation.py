@@ -14,6 +14,7 @@ from ._verdicts import NotValid, require
 _COMPLETE = "apm2-observation-proof/2"
 FORMATS = ("apm2-observation-proof/1", _COMPLETE)
 
+_ONLY_A_PART = "this may be only a part of the set or the total: ask for a proof with --complete"
 _BUCKETS = 1024
 _ADDITION = 1
 _INT64_MAX = 2**63 - 1
@@ -186,6 +187,6 @@ def report(file: Object, of_anchor: Object) -> Object:
     )
     if any(one["rule"] in ("set_union", "g_counter") for one in proven):
         facts["complete"] = is_whole
-        sentence += "" if is_whole else ", which may be only a part of the set or the total"
+        facts |= {} if is_whole else {"warning": _ONLY_A_PART}
     when = {"number": anchor["number"], "time_ms": anchor["time_ms"]}
     return of_anchor | facts | {"sentence": sentence, "anchor": when, "observations": proven}
