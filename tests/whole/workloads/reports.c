@@ -61,6 +61,17 @@ static void draw_item(struct draft *draft, uint32_t i, const char *id)
     }
 }
 
+/* The only node that a client reaches may be one with a wrong clock. */
+static void check_refusal_by_time(const struct worker *worker)
+{
+    bool is_explained = worker_got(worker, "TOO_LATE") && run.observing.horizon_s < 60;
+
+    for (uint32_t i = 0; i < run.n_sites; i++)
+        is_explained |= run.sites[i].has_stepped_clock;
+    if (is_among(worker->detail.error, "TOO_LATE CLOCK_AHEAD") && !is_explained)
+        violation("true answers", "a report is refused: %s", worker->detail.text);
+}
+
 static void report_once(struct worker *worker, const struct reporter *reporter)
 {
     static const char *const instances[] = {NULL, NULL, NULL, "a"}, *const requests[] = {NULL, NULL,
@@ -78,10 +89,10 @@ static void report_once(struct worker *worker, const struct reporter *reporter)
         draw_item(&draft, i, is_bulk ? phrase("b/%u", i).text : id.text);
     this_job->wall_error_us = reporter->wall_error_us;
     (void)author_report(worker, &reporter->author, report,
-                        phrase("ALREADY_SET DENIED REJECTED%s%s",
-                               run.observing.horizon_s < 60 ? " TOO_LATE" : "",
+                        phrase("ALREADY_SET DENIED REJECTED TOO_LATE CLOCK_AHEAD%s",
                                run.observing.quota > 0 ? " QUOTA" : "")
                             .text);
+    check_refusal_by_time(worker);
     /* The key may have been rotated just now, and a node that lags knows neither new keys nor new
      * rules. */
     worker->has_failed |= is_among(worker->detail.error, "DENIED REJECTED");
