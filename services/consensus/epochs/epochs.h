@@ -102,6 +102,7 @@ struct epochs {
     uint32_t n_left;
     uint64_t left_heard;    /* those that are in this epoch themselves, a bit each */
     uint64_t cards_version; /* of the state, as the cards show it */
+    uint64_t tell_again_ms; /* the file for the other services could not be written; 0: it was */
 
     struct card *kept_cards; /* oldest first */
     uint32_t n_kept_cards;

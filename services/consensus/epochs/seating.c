@@ -155,15 +155,18 @@ void seating_reach(struct epochs *epochs)
 
 /* ---- changes ---- */
 
+#define TELL_AGAIN_MS 1000u
+
 /* For this node's other services, as soon as every card is known. */
-static void tell_others(const struct epochs *epochs)
+static void tell_others(struct epochs *epochs)
 {
     for (uint32_t i = 0; i < epochs->roster->members->n; i++)
         if (epochs->roster->members->cards[i].id[0] == 0)
             return;
     enum apm_err err = membership_write(epochs->env->run_dir, epochs->roster->members);
-    if (err != APM_OK)
+    if (err != APM_OK && epochs->tell_again_ms == 0)
         LOG_ERROR("validators_not_written", F_ERR(err), F_STR("folder", epochs->env->run_dir));
+    epochs->tell_again_ms = err != APM_OK ? clock_mono_ms() + TELL_AGAIN_MS : 0;
 }
 
 static void list_spaces(const struct epochs *epochs, struct membership *members)
@@ -284,6 +287,8 @@ void seating_guest_heard(struct epochs *epochs, uint32_t guest, uint64_t epoch)
 
 void seating_turn(struct epochs *epochs)
 {
+    if (epochs->tell_again_ms != 0 && clock_mono_ms() >= epochs->tell_again_ms)
+        tell_others(epochs);
     uint32_t n = 0;
 
     if (epochs->left_heard == 0 || !epochs->driver->view.is_settled)
