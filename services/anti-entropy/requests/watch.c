@@ -54,12 +54,14 @@ static json_t *removal_of(struct span object)
     return removal;
 }
 
+/* The merge goes on while a large object is read. Those changes belong to the next answer, because
+ * this one may have their objects already. */
 static uint64_t read_changes(struct reading *reading, uint64_t at)
 {
     const struct changes *changes = reading->changes;
     json_t *told = json_object();
 
-    for (; at < changes->n; at++) {
+    for (const uint64_t end = changes->n; at < end && changes->n - at <= WATCH_CHANGES; at++) {
         struct span object = buf_span(&changes->objects[at % WATCH_CHANGES]);
         if (!reading_wants(reading, object) ||
             json_object_getn(told, (const char *)object.data, object.size) != NULL)
@@ -82,6 +84,7 @@ enum apm_err watch_read(struct reading *reading)
 {
     const struct changes *changes = reading->changes;
     const uint64_t hold_ms = json_u64(reading->args, "hold_ms");
+    const uint64_t era = changes->era;
     uint64_t at = changes->n;
     bool is_listing = true;
     struct buf cursor;
@@ -99,7 +102,7 @@ enum apm_err watch_read(struct reading *reading)
         return APM_OK;
     }
     buf_init(&cursor, 2u * KIB);
-    buf_printf(&cursor, "%" PRIx64 ".%" PRIx64 ".", changes->era, at);
+    buf_printf(&cursor, "%" PRIx64 ".%" PRIx64 ".", era, at);
     buf_hex(&cursor, entry_key_span(&reading->next));
     json_object_update_new(reading->answer,
                            json_pack("{s:s, s:b, s:b}", "cursor", buf_str(&cursor), "reset",

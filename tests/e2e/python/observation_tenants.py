@@ -3,6 +3,8 @@
 import json
 import os
 import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import apm2
@@ -47,6 +49,31 @@ class Tenants(tenancy.Tenancy):
         self.assertEqual(seen.get("lone/total", COUNTER).value, 110)
         exchange("start", "n2", "n3", "n4")
         self.shows(seen, "lone/total", COUNTER, 110)
+
+    def test_a_watch_gets_the_last_values_beside_sets_of_several_pages(self):
+        seen, watched = self.tenant("w"), {}
+        members = [{"id": f"w/set{n % 2}", "kind": "set:s", "value": n} for n in range(4000)]
+        for at in range(0, len(members), 1000):
+            seen.report(members[at : at + 1000])
+
+        def follow():
+            for value in self.connect("w").watch(prefix="w/"):
+                watched[value.id] = value.value
+                if value.id == "w/end":
+                    return
+
+        def write(writer):
+            for n in range(60):
+                step = {"id": f"w/{writer}.{n // 3}", "kind": "State", "value": n % 3}
+                seen.report([step, members[writer]], copies=4)
+
+        follower = threading.Thread(target=follow, daemon=True)
+        follower.start()
+        with ThreadPoolExecutor(6) as pool:
+            list(pool.map(write, range(6)))
+        self.until(lambda: list(watched.values()).count(2), 120)
+        seen.put("w/end", "State", 0)
+        follower.join(60)
 
     def test_no_new_key_gains_room(self):
         self.assertEqual(self.fill(self.tenant("q", "--leases-max", "1"), "q/a"), 5)
