@@ -171,8 +171,7 @@ bool entry_beats(const struct wire_state_entry *a, const struct wire_state_entry
 
 uint64_t entry_newest_stamp(const struct wire_state_entry *entry)
 {
-    return entry->op == REPORT_PUT && entry->seen.size == sizeof(uint64_t) &&
-                   fold_rule_of(entry->kind) != FOLD_LWW
+    return entry->seen.size == sizeof(uint64_t) && fold_rule_of(entry->kind) != FOLD_LWW
                ? mark_at(entry->seen, 0)
                : entry->stamp;
 }

@@ -104,8 +104,8 @@ static inline uint64_t entry_claim_mark(const struct wire_state_entry *entry)
     return entry_is_report(entry) && entry->place > INT64_MAX ? entry->place : 0;
 }
 
-/* Of the latest put that has competed for this row. Under the rules 5, a winner that is not a last
- * value has that stamp as its `seen` if it is not its own. */
+/* Of the latest write that has competed for this row. Under the rules 5, a winner that is not a
+ * last value has that stamp as its `seen` if it is not its own. */
 uint64_t entry_newest_stamp(const struct wire_state_entry *entry);
 
 /* The `seen` of an entry in RANGE_LATE that lost to a removal, and not to the horizon. */

@@ -370,8 +370,14 @@ void merge_plan_report(struct merge *merge, const struct wire_feed_record *recor
          merge->budget > 0 && report_next(&carried->report, &cursor, &item); i++) {
         struct wire_state_entry entry = entry_of_item(merge, &copy, &item, i);
         entry.anchor = merge->anchor;
+        const bool may_repeat = is_unnamed_request(&entry);
         credit(&entry, span_of(claim.origin.b, entry.actor.size));
         plan(merge, &entry);
+        if (may_repeat) {
+            UNCLEARED struct entry_key key;
+            sum_repeat_key(&key, &entry);
+            merge_expect(merge, &key);
+        }
     }
 }
 

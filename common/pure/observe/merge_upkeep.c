@@ -11,10 +11,9 @@ struct upkeep {
     uint64_t horizon_ms;
 };
 
-static bool is_counted_amount(const struct merge *merge, struct span key,
-                              const struct wire_state_entry *entry)
+static bool is_counted_amount(const struct merge *merge, struct span key)
 {
-    return merge->is_lawful && key.data[0] == RANGE_KEPT && report_op_is_amount(entry->op);
+    return merge->is_lawful && key.data[0] == RANGE_KEPT && sum_is_counted(key);
 }
 
 static void plan_row(void *context, struct span key, const struct wire_state_entry *entry)
@@ -22,7 +21,7 @@ static void plan_row(void *context, struct span key, const struct wire_state_ent
     const struct merge *merge = ((const struct upkeep *)context)->merge;
     UNCLEARED struct entry_key other;
 
-    if (is_counted_amount(merge, key, entry)) {
+    if (is_counted_amount(merge, key)) {
         entry_key_value(&other, entry);
         merge_expect(merge, &other);
     } else if (merge_size_key(merge, key, entry, &other)) {
@@ -42,8 +41,10 @@ static void walk(struct upkeep *upkeep, enum entry_range range, entry_visit *vis
 
 uint64_t merge_expiry_ms(struct span key, const struct wire_state_entry *entry)
 {
-    return 1 + (key.data[0] == RANGE_LATE ? feed_hlc_ms(entry->carried) + MERGE_LATE_KEPT_MS
-                                          : feed_hlc_ms(entry->stamp));
+    return 1 + (key.data[0] == RANGE_LATE
+                    ? feed_hlc_ms(entry->carried) + MERGE_LATE_KEPT_MS
+                    : feed_hlc_ms(report_op_is_amount(entry->op) ? entry_newest_stamp(entry)
+                                                                 : entry->stamp));
 }
 
 static void expire_row(void *context, struct span key, const struct wire_state_entry *entry)
@@ -62,7 +63,7 @@ static void expire_row(void *context, struct span key, const struct wire_state_e
         merge_list_late(merge, *entry);
         merge->n_late++;
     }
-    if (is_counted_amount(merge, key, entry))
+    if (is_counted_amount(merge, key))
         sum_change(merge, entry, SUM_SETTLED);
     merge_drop(merge, key, entry);
 }

@@ -171,6 +171,31 @@ static bool replace_winner(struct merge *merge, const struct sweep *sweep,
     return true;
 }
 
+/* The earliest repeat that the removal leaves counts in place of the amount. */
+static bool remove_amount(struct merge *merge, const struct sweep *sweep,
+                          const struct entry_key *key, const struct wire_state_entry *amount)
+{
+    UNCLEARED struct entry_key next;
+    struct wire_state_entry repeat;
+
+    entry_key_set(&next, entry_key_span(key));
+    sum_skip_repeats(&next, sweep->up_to);
+    const enum entry_search result = entry_newest_stamp(amount) > sweep->up_to
+                                         ? search(merge, sweep, UINT64_MAX, &next)
+                                         : SEARCH_ENDED;
+    if (result == SEARCH_UNFINISHED)
+        return false;
+    sum_change(merge, amount, SUM_REMOVED);
+    if (result == SEARCH_FOUND && merge_get(merge, &next, &repeat)) {
+        sum_change(merge, &repeat, SUM_UNCOVERED);
+        register_store(merge, key, repeat, entry_newest_stamp(amount), amount);
+        merge_drop(merge, entry_key_span(&next), &repeat);
+    } else {
+        merge_drop(merge, entry_key_span(key), amount);
+    }
+    return true;
+}
+
 /* False: the row has to be given again. */
 static bool sweep_row(struct merge *merge, const struct wire_state_entry *removal,
                       const struct sweep *sweep, const struct entry_key *key)
@@ -185,8 +210,8 @@ static bool sweep_row(struct merge *merge, const struct wire_state_entry *remova
         merge_rules_4_sweep(merge, sweep, at, &entry);
     } else if (key->bytes[0] == RANGE_KEPT) {
         list_if_lost(merge, entry, removal);
-        if (report_op_is_amount(entry.op))
-            sum_change(merge, &entry, SUM_REMOVED);
+        if (sum_is_counted(at))
+            return remove_amount(merge, sweep, key, &entry);
         merge_drop(merge, at, &entry);
     } else if (entry.stamp > sweep->up_to) {
         sum_remove_settled(merge, &entry, sweep->up_to);

@@ -1,6 +1,7 @@
 #include "common/pure/observe/sum.h"
 
 #include "common/pure/observe/merge_rows.h"
+#include "common/pure/observe/register.h"
 
 struct sum {
     struct wire_state_entry newest; /* with its author */
@@ -65,6 +66,10 @@ void sum_change(struct merge *merge, const struct wire_state_entry *amount, enum
         lower_kept(&sum.state, amount->total);
         sum.newest.anchor = merge->anchor;
         break;
+    case SUM_UNCOVERED:
+        raise_kept(&sum.state, amount->total);
+        sum.newest.anchor = merge->anchor;
+        break;
     case SUM_SETTLED:
         lower_kept(&sum.state, amount->total);
         sum.state.settled = entry_sum(sum.state.settled, amount->total);
@@ -84,11 +89,32 @@ static bool have_one_author(const struct wire_state_entry *a, const struct wire_
     return span_eq(a->actor, b->actor) && (a->actor.size > 0 || span_eq(a->carrier, b->carrier));
 }
 
-/* Of the repeats of a request the latest counts, so no removal can uncover another one. */
+bool sum_is_counted(struct span key)
+{
+    struct wire_state_entry names;
+
+    return key.size == entry_key_names(key, &names) + sizeof(struct hash);
+}
+
+void sum_skip_repeats(struct entry_key *key, uint64_t up_to)
+{
+    entry_key_number(key, up_to + 1);
+}
+
+/* The keys of repeats ascend as repeat_cmp prefers them. */
+void sum_repeat_key(struct entry_key *key, const struct wire_state_entry *repeat)
+{
+    entry_key_source(key, RANGE_KEPT, repeat);
+    entry_key_number(key, repeat->stamp);
+    entry_key_byte(key, repeat->op == REPORT_ADD);
+    entry_key_number(key, ~repeat->total);
+}
+
+/* Positive if the first one counts. */
 static int repeat_cmp(const struct wire_state_entry *a, const struct wire_state_entry *b)
 {
     if (a->stamp != b->stamp)
-        return u64_cmp(a->stamp, b->stamp);
+        return u64_cmp(b->stamp, a->stamp);
     return a->op != b->op ? u64_cmp(a->op, b->op) : u64_cmp(a->total, b->total);
 }
 
@@ -100,16 +126,22 @@ void sum_add(struct merge *merge, const struct wire_state_entry *amount)
 
     entry_key_source(&key, RANGE_KEPT, amount);
     const bool is_repeat = merge_get(merge, &key, &counted);
-    const int order = repeat_cmp(amount, &counted);
+    const int order = is_repeat ? repeat_cmp(amount, &counted) : 1;
+    const struct wire_state_entry *winner = order > 0 ? amount : &counted,
+                                  *loser = order > 0 ? &counted : amount;
     if (order == 0 && have_one_author(amount, &counted))
         return;
     if (order > 0 && is_repeat)
         sum_change(merge, &counted, SUM_REMOVED);
-    struct sum sum = load(merge, amount);
-    if (order > 0) {
-        merge_store(merge, &key, amount);
-        raise_kept(&sum.state, amount->total);
+    if (loser->stamp > winner->stamp) {
+        UNCLEARED struct entry_key reserve;
+        sum_repeat_key(&reserve, loser);
+        merge_store(merge, &reserve, loser);
     }
+    register_store(merge, &key, *winner, entry_newest_stamp(loser), is_repeat ? &counted : NULL);
+    struct sum sum = load(merge, amount);
+    if (order > 0)
+        raise_kept(&sum.state, amount->total);
     const bool is_newest = entry_age_cmp(amount, &sum.newest) > 0;
     const uint64_t older_stamp = is_newest ? sum.newest.stamp : amount->stamp;
     if (!have_one_author(amount, &sum.newest) && older_stamp > sum.state.shared_stamp)

@@ -33,7 +33,7 @@ class Tenants(tenancy.Tenancy):
         seen = self.tenant("r")
         for n in range(9):
             seen.put("r/total", COUNTER, 100 + n, instance="w", copies=4)
-            seen.add("r/sum", COUNTER, 5, request_id="batch", copies=4)
+            seen.add("r/sum", COUNTER, 5 + n, request_id="batch", copies=4)
             self.assertEqual([value.value for value in seen.list("r/")], [5, 100 + n])
             seen = self.rotate("r" + "r" * n, "rr" + "r" * n)
         delegate = self.grant("delegate", "--key", "r" * 10 + ".pem")

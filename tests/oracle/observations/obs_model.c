@@ -328,7 +328,7 @@ static int counter_order(const struct obs_item *a, const struct obs_item *b)
 
     if (a->op == OBS_PUT || b->op == OBS_PUT)
         return or_else(u64_cmp(a->op, b->op), larger_first);
-    return or_else(u64_cmp(b->stamp, a->stamp), or_else(u64_cmp(b->op, a->op), larger_first));
+    return or_else(u64_cmp(a->stamp, b->stamp), or_else(u64_cmp(b->op, a->op), larger_first));
 }
 
 static int best_first(const void *left, const void *right)
@@ -362,19 +362,31 @@ static bool are_one_total(const struct obs_live *a, const struct obs_live *b)
                                     : span_eq(a->item->instance, b->item->instance));
 }
 
-/* A request id is remembered only up to the horizon. */
-static bool is_repeat(const struct question *q, const struct obs_live *later,
-                      const struct obs_live *earlier)
+static bool are_one_request(const struct obs_live *x, const struct obs_live *y)
 {
-    const struct obs_item *a = later->item, *b = earlier->item;
+    const struct obs_item *a = x->item, *b = y->item;
 
-    return a->has_request_id && b->has_request_id && a->request_id == b->request_id &&
-           a->index == b->index && key_eq(&later->origin, &earlier->origin) &&
-           (later->stage <= earlier->stage || !is_beyond_horizon(b, stage_at(q, later->stage)));
+    return a->op != OBS_PUT && b->op != OBS_PUT && a->has_request_id && b->has_request_id &&
+           a->request_id == b->request_id && a->index == b->index && key_eq(&x->origin, &y->origin);
 }
 
-static bool displaces(const struct question *q, const struct obs_live *better,
-                      const struct obs_live *worse)
+/* A request id is remembered until the horizon has passed all its repeats. */
+static bool is_repeat(const struct question *q, const struct obs_value *value,
+                      const struct obs_live *first, const struct obs_live *later)
+{
+    bool is_remembered = are_one_request(first, later);
+
+    for (uint32_t number = first->stage + 1; is_remembered && number <= later->stage; number++) {
+        is_remembered = false;
+        for (const struct obs_live *at = value->parts; at < value->parts + value->n_parts; at++)
+            is_remembered |= are_one_request(at, first) && at->stage < number &&
+                             !is_beyond_horizon(at->item, stage_at(q, number));
+    }
+    return is_remembered;
+}
+
+static bool displaces(const struct question *q, const struct obs_value *value,
+                      const struct obs_live *better, const struct obs_live *worse)
 {
     const struct obs_item *a = better->item, *b = worse->item;
     const enum obs_rule rule = obs_rule_of(a->name.kind);
@@ -383,23 +395,25 @@ static bool displaces(const struct question *q, const struct obs_live *better,
         return rule == OBS_LAST || span_eq(a->value, b->value);
     if (a->op == OBS_PUT || b->op == OBS_PUT)
         return a->op == b->op && are_one_total(better, worse);
-    return hash_eq(&a->source, &b->source) || is_repeat(q, better, worse);
+    return hash_eq(&a->source, &b->source) || is_repeat(q, value, better, worse);
 }
 
 static void keep_the_best(const struct question *q, struct obs_value *value)
 {
-    struct obs_live *parts = value->parts;
+    struct obs_live *parts = value->parts, *kept = resized(NULL, value->n_parts * sizeof(*kept));
+    uint32_t n = 0;
 
     qsort(parts, value->n_parts, sizeof(*parts), best_first);
-    for (uint32_t worse = value->n_parts - 1; worse > 0; worse--) {
+    for (uint32_t worse = 0; worse < value->n_parts; worse++) {
         uint32_t better = 0;
-        while (better < worse && !displaces(q, &parts[better], &parts[worse]))
+        while (better < worse && !displaces(q, value, &parts[better], &parts[worse]))
             better++;
         if (better == worse)
-            continue;
-        value->n_parts--;
-        memmove(&parts[worse], &parts[worse + 1], (value->n_parts - worse) * sizeof(*parts));
+            kept[n++] = parts[worse];
     }
+    free(parts);
+    value->parts = kept;
+    value->n_parts = n;
 }
 
 static uint64_t capped_sum(uint64_t a, uint64_t b)

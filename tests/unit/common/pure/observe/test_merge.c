@@ -342,7 +342,7 @@ START_TEST(a_plan_names_the_rows_that_are_read)
     } cases[] = {{REPORT_PUT, "State", 3},
                  {REPORT_PUT, "set:s", 6},
                  {REPORT_PUT, "counter:c", 5},
-                 {REPORT_ADD, "counter:c", 5},
+                 {REPORT_ADD, "counter:c", 6},
                  {REPORT_REMOVE, "set:s", 3}};
     static struct job job;
 
