@@ -437,6 +437,13 @@ bool merge_release(struct merge *merge, struct entry_key *at)
 
 /* ---- for the caller ---- */
 
+void merge_request_key(struct entry_key *key, struct wire_state_entry amount, uint32_t index)
+{
+    amount.count = index + 1;
+    credit(&amount, amount.actor);
+    entry_key_source(key, RANGE_KEPT, &amount);
+}
+
 bool merge_has_carried_removal(struct entry_map map, const struct wire_state_entry *entry,
                                uint64_t mark)
 {

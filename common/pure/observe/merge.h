@@ -41,6 +41,9 @@ bool merge_release(struct merge *merge, struct entry_key *at);
 /* The entry of a report's item, without its source and its file's hash. */
 struct wire_state_entry merge_entry_of(const struct wire_signed_report *report,
                                        const struct wire_reported *item);
+/* Where the amount at this index of a report with a request id is kept. Its `actor` is the origin.
+ */
+void merge_request_key(struct entry_key *key, struct wire_state_entry amount, uint32_t index);
 /* Has the validator with this mark carried a removal of the entry? Others may still have to. */
 bool merge_has_carried_removal(struct entry_map map, const struct wire_state_entry *entry,
                                uint64_t mark);

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
 #include "services/anti-entropy/merged/awaited.h"
 #include "services/anti-entropy/merged/live.h"
 #include "services/anti-entropy/requests/room.h"
@@ -187,7 +188,7 @@ static enum apm_err admit_with(struct admission *self, struct span payer)
     const struct wire_author_claim *claim = &self->payer.claim;
     const struct key *key = &self->report->actor;
     struct merged_state *state = self->state;
-    struct room room = {0, 0};
+    struct room room = {.of_quota = 0};
 
     self->payer = (struct room_payer){.claim = {.key = *key, .origin = *key},
                                       .key_quota = self->request->relay.quota};
@@ -242,6 +243,9 @@ static enum apm_err admit(struct admission *self)
     do
         err = admit_with(self, payer);
     while (err != APM_OK && self->step == REQUEST_ENDED && blobs_next(payers, &cursor, &payer));
+    if (err == APM_ERR_QUOTA)
+        LOG_INFO("quota_exceeded", F_SPAN("namespace", self->report->space),
+                 F_HEX("key", span_of(self->report->actor.b, sizeof(struct key))));
     return err;
 }
 

@@ -4,6 +4,8 @@
 
 /* Enough for a full report of removals, with a dozen rows each. */
 #define EXTRA_SEARCH_PAGES 24
+/* Repeats may take this part of a quota beyond it. */
+#define REPEATS_PART 8u
 
 static struct wire_state_entry row_at(struct merged_state *state, const struct entry_key *key)
 {
@@ -27,7 +29,7 @@ struct wire_state_entry room_usage_of(struct merged_state *state, struct span sp
 /* An amount also makes a sum, and a loser of once: has two rows. */
 struct room room_at_most(const struct wire_signed_report *report)
 {
-    struct room room = {0, 0};
+    struct room room = {.of_quota = 0};
     struct wire_reported item;
 
     for (size_t cursor = 0; report_next(report, &cursor, &item);) {
@@ -55,27 +57,49 @@ static bool has_same_payer(struct merged_state *state, const struct wire_state_e
 
 /* Under the rules 5, a put that loses is kept for possible removals, like every amount. */
 static uint64_t room_of_write(struct merged_state *state, const struct wire_state_entry *entry,
-                              const struct entry_key *key, const struct room_payer *payer)
+                              const struct room_payer *payer)
 {
-    const struct wire_state_entry old = row_at(state, key);
+    UNCLEARED struct entry_key key;
+
+    if (state->slicer.merge.is_lawful && report_op_is_amount(entry->op))
+        return entry_room(entry);
+    entry_key_value(&key, entry);
+    const struct wire_state_entry old = row_at(state, &key);
     const enum fold_rule rule = fold_rule_of(entry->kind);
     const uint64_t room = entry_room(entry);
-    const bool replaces =
-        !state->slicer.merge.is_lawful || rule == FOLD_LWW ||
-        (rule == FOLD_COUNTER && entry->op == REPORT_PUT && entry->total >= old.total);
+    const bool replaces = !state->slicer.merge.is_lawful || rule == FOLD_LWW ||
+                          (rule == FOLD_COUNTER && entry->total >= old.total);
 
     if (old.stamp == 0 || !replaces || !has_same_payer(state, &old, payer))
         return room;
     return room > entry_room(&old) ? room - entry_room(&old) : 0;
 }
 
-/* The key of a write, or the prefix that a removal searches. */
-static void key_of_item(struct entry_key *key, const struct wire_state_entry *entry)
+/* The key of a write or of its request id, or the prefix that a removal searches. */
+static void key_of_item(struct entry_key *key, const struct wire_signed_report *report,
+                        const struct wire_state_entry *entry, uint32_t index)
 {
     if (entry->op == REPORT_REMOVE && entry->value.size == 0)
         entry_key_object(key, RANGE_VALUE, entry);
+    else if (report_op_is_amount(entry->op) && report_has_request_id(report))
+        merge_request_key(key, *entry, index);
     else
         entry_key_value(key, entry);
+}
+
+static void add_write(struct merged_state *state, const struct wire_state_entry *entry,
+                      const struct entry_key *key, const struct room_payer *payer,
+                      struct room *room)
+{
+    const struct wire_state_entry old = row_at(state, key);
+    const uint64_t bytes = room_of_write(state, entry, payer);
+    const bool is_amount = report_op_is_amount(entry->op);
+
+    room->of_quota += bytes;
+    room->of_share += is_amount ? entry_room(entry) : bytes;
+    room->has_amounts |= is_amount;
+    room->only_repeats &= bytes == 0 || (is_amount ? key->bytes[0] == RANGE_KEPT && old.stamp != 0
+                                                   : span_eq(old.value, entry->value));
 }
 
 /* A removal that frees an entry needs no room, so that a full share can be emptied. */
@@ -84,27 +108,25 @@ struct room room_needed(struct merged_state *state, const struct wire_signed_rep
 {
     const struct entry_map map = cache_map(&state->live);
     UNCLEARED struct entry_key key, found;
-    struct room room = {0, 0};
+    struct room room = {.only_repeats = true};
     struct wire_reported item;
 
     state->live.n_search_pages = -EXTRA_SEARCH_PAGES;
     for (uint32_t pass = 0; pass < 2; pass++) {
-        for (size_t cursor = 0; report_next(report, &cursor, &item);) {
+        size_t cursor = 0;
+        for (uint32_t i = 0; report_next(report, &cursor, &item); i++) {
             struct wire_state_entry entry = merge_entry_of(report, &item);
             entry.actor.data = payer->claim.origin.b;
-            key_of_item(&key, &entry);
+            key_of_item(&key, report, &entry, i);
             found.size = 0;
-            if (pass == 0) {
+            if (pass == 0)
                 (item.op == REPORT_REMOVE ? map.expect_search : map.expect)(map.context,
                                                                             entry_key_span(&key));
-            } else if (item.op != REPORT_REMOVE) {
-                const uint64_t bytes = room_of_write(state, &entry, &key, payer);
-                room.of_quota += bytes;
-                room.of_share += report_op_is_amount(item.op) ? entry_room(&entry) : bytes;
-            } else if (map.search(map.context, entry_key_span(&key), report->stamp, &found) !=
-                       SEARCH_FOUND) {
+            else if (item.op != REPORT_REMOVE)
+                add_write(state, &entry, &key, payer, &room);
+            else if (map.search(map.context, entry_key_span(&key), report->stamp, &found) !=
+                     SEARCH_FOUND)
                 room.of_share += entry_room(&entry);
-            }
         }
     }
     cache_trim(&state->live);
@@ -122,7 +144,7 @@ static struct room usage_of_account(struct merged_state *state, struct span spac
     UNCLEARED struct entry_key key;
 
     if (claim_n_accounts(claim) == 0)
-        return (struct room){of_keys, of_keys};
+        return (struct room){.of_quota = of_keys, .of_share = of_keys};
     const struct key *owner = (const struct key *)(const void *)payer->record.owners.data + index;
     if (!key_eq(&claim->origin, &claim->key))
         of_keys += room_usage_of(state, space, &claim->origin).total;
@@ -130,11 +152,12 @@ static struct room usage_of_account(struct merged_state *state, struct span spac
         of_keys += room_usage_of(state, space, owner).total;
     entry_key_numbered(&key, RANGE_ACCOUNT, space, mark_at(claim->accounts, index));
     const struct wire_state_entry account = row_at(state, &key);
-    return (struct room){of_keys + account.total, of_keys + account.total + account.count};
+    return (struct room){.of_quota = of_keys + account.total,
+                         .of_share = of_keys + account.total + account.count};
 }
 
 static enum apm_err check_quotas(struct merged_state *state, struct span space,
-                                 const struct room_payer *payer, uint64_t room,
+                                 const struct room_payer *payer, struct room room,
                                  struct error_detail *detail)
 {
     const size_t n = claim_n_accounts(&payer->claim);
@@ -143,15 +166,19 @@ static enum apm_err check_quotas(struct merged_state *state, struct span space,
         const uint64_t own = n > 0 ? mark_at(payer->record.quotas, i) : payer->key_quota;
         const uint64_t quota = own != 0 && own < state->config.quota ? own : state->config.quota;
         const uint64_t used = usage_of_account(state, space, payer, i).of_quota;
-        const char *const limit =
-            i + 1 < n ? "--leases-max of a capability above it" : "--leases-max of its capability";
-        if (used + room > quota)
-            return explain(
-                detail, APM_ERR_QUOTA,
-                "%s take %" PRIu64 " of its %" PRIu64 " bytes: remove some, or raise %s%s",
-                n > 0 ? "the observations under this key's quota" : "this key's observations", used,
-                quota, quota == state->config.quota ? "observation_quota on every node" : limit,
-                n > 0 ? ". Additions count until the horizon: see apm2 sync status" : "");
+        if (used + room.of_quota <= quota + (room.only_repeats ? quota / REPEATS_PART : 0))
+            continue;
+        return explain(detail, APM_ERR_QUOTA,
+                       "%" PRIu64 " more bytes do not fit: %s %" PRIu64 " of %" PRIu64
+                       " (see apm2 observe usage). Remove values, or %s%s",
+                       room.of_quota,
+                       n > 0 ? "the keys that share this quota use" : "this key uses", used, quota,
+                       quota == state->config.quota
+                           ? "raise observation_quota on every node"
+                           : "get a capability under a larger --leases-max",
+                       n > 0 && room.has_amounts ? ". An addition takes room for 6 minutes, or for "
+                                                   "observation_horizon while a validator is away"
+                                                 : "");
     }
     return APM_OK;
 }
@@ -178,7 +205,7 @@ enum apm_err room_check(struct merged_state *state, struct span space,
                         struct error_detail *ret_detail)
 {
     const enum apm_err err =
-        room.of_quota > 0 ? check_quotas(state, space, payer, room.of_quota, ret_detail) : APM_OK;
+        room.of_quota > 0 ? check_quotas(state, space, payer, room, ret_detail) : APM_OK;
 
     if (err != APM_OK || room.of_share == 0 || fits_share(state, space, payer, room))
         return err;

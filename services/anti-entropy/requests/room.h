@@ -18,6 +18,9 @@ struct room_payer {
 /* In bytes. Tombstones take from the share only. */
 struct room {
     uint64_t of_quota, of_share;
+    bool has_amounts;
+    bool only_repeats; /* writes that have counted already, which a client may repeat at a full
+                          quota */
 };
 
 /* The most that the report takes, whatever is stored. */

@@ -92,8 +92,9 @@ class Tenants(tenancy.Tenancy):
         seen = self.tenant("adder", "--leases-max", "1")
         additions = [{"op": "add", "id": "adder/n", "kind": COUNTER}] * 1000
         with self.assertRaisesRegex(apm2.Error, "horizon"):
-            for _ in range(7):
-                seen.report(additions, copies=4)
+            for n in range(7):
+                seen.report(additions, request_id=str(n), copies=4)
+        seen.report(additions[:500], request_id="4", copies=4)
         self.shows(seen, "adder/n", COUNTER, 5000)
 
     def test_an_anchor_changes_no_total(self):
