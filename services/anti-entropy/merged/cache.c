@@ -11,9 +11,11 @@
 #define LIVE_BYTES_MAX (2u * MIB)
 #define DRAFT_BYTES_MAX (6u * MIB)
 #define BATCH_ROWS 1024u
+/* For a read that no plan has foreseen. */
+#define QUERY_WORK 8
 #define SEARCH_PAGES_MAX 3
 /* So many looks at an index cost as much as a query. */
-#define PREFIXES_FOR_ONE_QUERY 64u
+#define KEYS_FOR_ONE_QUERY 64u
 
 struct cache_cell {
     struct cache_cell *next, *next_dirty, *next_expected;
@@ -131,6 +133,8 @@ static void read_expected(struct cache *cache)
         for (; cache->expected != NULL && n < BATCH_ROWS;
              cache->expected = cache->expected->next_expected)
             keys[n++] = key_of(cache->expected);
+        if (cache->budget != NULL && n < KEYS_FOR_ONE_QUERY)
+            *cache->budget -= QUERY_WORK;
         struct table_rows rows = tables_get(cache->tables, cache->layer, keys, n);
         for (uint32_t i = 0; i < rows.n; i++)
             fill(cache, find(cache, rows.at[i].key), &rows.at[i]);
@@ -415,7 +419,7 @@ static void skip_empty_kept(struct cache *cache)
         if (entry_key_cmp(entry_key_span(&above), entry_key_span(&end)) > 0)
             entry_key_set(&end, entry_key_span(&above));
     }
-    if (n < PREFIXES_FOR_ONE_QUERY)
+    if (n < KEYS_FOR_ONE_QUERY)
         return;
     struct table_rows rows = tables_scan(cache->tables, cache->layer, lowest, entry_key_span(&end));
     for (struct indexed_prefix *at = cache->index->expected; rows.n == 0 && at != NULL;

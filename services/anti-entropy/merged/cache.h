@@ -27,6 +27,7 @@ struct cache {
     /* Called once, before the next read of the database, so that it can name more keys. */
     void (*read_ahead)(void *reader);
     void *reader;
+    int64_t *budget; /* of the slice under way, which pays for each query; NULL: there is none */
     int32_t n_search_pages; /* read in this slice; lower it to allow more */
     bool is_quiet;          /* `changed` is not called */
     uint64_t n_rows;        /* of the layer, as far as they are flushed */

@@ -128,6 +128,7 @@ uint32_t slice_merge(struct slicer *slicer, struct decoded_record *const *record
     struct cache *cache = merge->map.context;
 
     cache->reader = &slice;
+    cache->budget = &merge->budget;
     for (merge->budget = SLICE_WORK; slice.at < n && merge->budget > 0; slice.at++) {
         struct decoded_record *decoded = records[slice.at];
         /* A plan falls short if it has counted the items of a copy that is then skipped. */
@@ -144,6 +145,6 @@ uint32_t slice_merge(struct slicer *slicer, struct decoded_record *const *record
         progress->has_waiting = false;
     }
     cache->read_ahead = NULL;
-    cache->reader = NULL;
+    cache->reader = cache->budget = NULL;
     return slice.at;
 }
