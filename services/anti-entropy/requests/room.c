@@ -176,9 +176,9 @@ static enum apm_err check_quotas(struct merged_state *state, struct span space,
                        quota == state->config.quota
                            ? "raise observation_quota on every node"
                            : "get a capability under a larger --leases-max",
-                       n > 0 && room.has_amounts ? ". An addition takes room for 6 minutes, or for "
-                                                   "observation_horizon while a validator is away"
-                                                 : "");
+                       n > 0 && room.has_amounts
+                           ? ". Additions count for 6 min, or observation_horizon if a node is away"
+                           : "");
     }
     return APM_OK;
 }
