@@ -70,9 +70,12 @@ bool reads_admit_actor(struct reads *reads, const struct asker *asker, const str
     if (asker_is_operator(asker))
         return true;
     /* Reject unknown keys before verifying the signature, which is expensive. */
-    if (!authority_find_actor(authority, &asker->actor, &actor) || actor.is_rotated)
-        deny(reads, asker, "only actors of this cluster may read",
+    if (!authority_find_actor(authority, &asker->actor, &actor))
+        deny(reads, asker, "only actors of this cluster may read or report",
              "name an actor's key with --key");
+    else if (actor.is_rotated)
+        deny(reads, asker, "this key has been rotated, and only its successor may read or report",
+             "name the new key with --key");
     else if (!authority_holds_any(authority, &asker->actor, reads_now_ms(reads)))
         deny(reads, asker, "this key's capabilities have all ended, so it may no longer read",
              "have it granted a new one, or name another key with --key");
