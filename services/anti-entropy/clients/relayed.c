@@ -255,7 +255,13 @@ void relayed_write(struct relayed *relayed, const struct admitted_report *admitt
     MUST(wire_decode_as(WIRE_signed_report, request->message.report, &report) == WIRE_OK);
     const struct asker asker = {
         .request = admitted->ticket, .is_relayed = true, .makes_room = only_removes(&report)};
-    if (charge_tenant(relayed, &request->message))
+    /* Consensus has checked the namespace of a tenant's report, and learns of new ones first. */
+    if (request->message.tenant != 0 && feed_share_of(report.space) == SHARE_TELEMETRY &&
+        ledger_find(relayed->roster->ledgers, report.space) == NULL)
+        relayed_settle(relayed, admitted->ticket, APM_ERR_BUSY,
+                       &(struct wire_observe_put_reply){
+                           .detail = log_text("this node is still setting up the new namespace")});
+    else if (charge_tenant(relayed, &request->message))
         write_record(relayed, &asker, report.space, admitted->claim, request->message.report);
     else
         relayed_settle(relayed, admitted->ticket, APM_ERR_BUSY,

@@ -9,6 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/service/admin_ask.h"
 #include "common/pure/feed/feed.h"
+#include "services/cli/cluster/known_namespace.h"
 #include "services/cli/line/parse_value.h"
 #include "common/platform/json/json_field.h"
 
@@ -77,6 +78,22 @@ static bool has_no_database(struct span frame)
            admin_err_named(reply.observe_put_reply.error) == APM_ERR_DB_UNREACHABLE;
 }
 
+/* Anti-entropy learns of a new namespace a moment after consensus, and refuses writes until then.
+ */
+static bool lacks_new_namespace(const struct invocation *invocation, struct span frame)
+{
+    struct command_error ignored = {0};
+    struct wire_message reply;
+
+    if (wire_decode(frame, &reply) != WIRE_OK ||
+        (reply.id != WIRE_observe_answer && reply.id != WIRE_observe_put_reply))
+        return false;
+    const struct span error = reply.id == WIRE_observe_answer ? reply.observe_answer.error
+                                                              : reply.observe_put_reply.error;
+    return admin_err_named(error) == APM_ERR_NOT_FOUND &&
+           known_namespace_check(invocation, &ignored) == APM_OK;
+}
+
 static enum apm_err exchange_patiently(const struct invocation *invocation,
                                        const struct cluster *cluster, struct admin_exchange *what,
                                        struct buf *ret_frame, struct command_error *error)
@@ -88,8 +105,9 @@ static enum apm_err exchange_patiently(const struct invocation *invocation,
         enum apm_err err = exchange_any(invocation, cluster, what, ret_frame, error);
         if (err == APM_OK)
             *error = (struct command_error){0}; /* of those that were asked in vain */
-        bool may_pass =
-            err == APM_ERR_UNREACHABLE || (err == APM_OK && has_no_database(buf_span(ret_frame)));
+        bool may_pass = err == APM_ERR_UNREACHABLE ||
+                        (err == APM_OK && (has_no_database(buf_span(ret_frame)) ||
+                                           lacks_new_namespace(invocation, buf_span(ret_frame))));
         if (!may_pass || clock_mono_ms() >= end_ms)
             return err;
         buf_clear(ret_frame);

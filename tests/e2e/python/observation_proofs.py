@@ -1,6 +1,5 @@
 """Reads and proofs at their limits. PROOF_VECTORS names a folder for the vectors of the manual."""
 
-import contextlib
 import json
 import os
 import time
@@ -136,12 +135,7 @@ class Proofs(Case):
         by_t0("governance", "set-parameter", "reads_open=0")
         by_t0("namespace", "create", "closed")
         seen = self.tenant("inside", "--namespace=closed")
-        end = time.monotonic() + 60
-        while not seen.get("own", "N", namespace="closed"):
-            self.assertLess(time.monotonic(), end)
-            time.sleep(0.2)
-            with contextlib.suppress(apm2.Error):  # the nodes take a moment to learn the namespace
-                seen.put("own", "N", 5, namespace="closed", copies=4)
+        seen.put("own", "N", 5, namespace="closed", copies=4)
         text = seen.prove("own", namespace="closed")
         self.assertEqual(self.values(text), [5])
         self.refused("DENIED", seen.prove, "bill")
