@@ -134,6 +134,9 @@ struct apm2_read_state {
 void apm2_call_read_state(const struct apm2_call *call, struct apm2_read_state *ret_state);
 /* The answer of such a call that has succeeded; a list comes in parts. Free each with free(). */
 char *apm2_call_next_page(struct apm2_call *call, bool *ret_is_last);
+/* For a call of APM2_OBSERVE_PROOF that has succeeded. True if the node had newer writes, and has
+ * given up waiting for their anchor. */
+bool apm2_call_proof_is_outdated(const struct apm2_call *call);
 
 /* One page of a confirmed list, in the order of the names. Each call reads the whole list. */
 struct apm2_window {

@@ -9,6 +9,9 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/proof/entry_json.h"
 
+/* A longer member is left to the JSON. */
+#define QUOTED_BYTES_MAX 600u
+
 enum { BLOB_KEY, BLOB_ENTRY, BLOB_PATH, BLOB_BUCKET_PATH, N_BLOBS };
 
 char *observation_proof_text(const char *anchor, json_t *entries, json_t *size)
@@ -219,6 +222,15 @@ static void describe_whole(const struct observation_check *check, bool is_counte
     }
 }
 
+static void describe_member(const json_t *member, struct buf *out)
+{
+    char *text = json_show(member, JSON_COMPACT);
+
+    if (text != NULL && strlen(text) <= QUOTED_BYTES_MAX)
+        buf_printf(out, ", with the member %s,", text);
+    free(text);
+}
+
 static void describe(const struct observation_check *check, const json_t *first, json_t *report)
 {
     const bool is_whole = check->n_expected > 0;
@@ -232,6 +244,8 @@ static void describe(const struct observation_check *check, const json_t *first,
                        report, &out);
     else if (check->n_entries > 1)
         buf_printf(&out, ", with %" PRIu64 " more,", check->n_entries - 1);
+    else if (strcmp(json_text(first, "rule"), fold_rule_name(FOLD_SET)) == 0)
+        describe_member(json_object_get(first, "value"), &out);
     buf_printf(&out, "%s anchor %" PRIu64, is_whole ? "" : " was observed by", check->anchor);
     proof_say_time(&out, " of ", check->time_ms);
     buf_printf(&out, ", say the validators of epoch %" PRIu64 "; --json shows the values",

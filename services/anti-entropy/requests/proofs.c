@@ -230,6 +230,8 @@ static enum apm_err prove_page(struct reading *reading, struct proof_progress *p
         return refuse_absent(reading);
     if (is_first && is_paged)
         add_size(reading);
+    if (progress->has_news && progress->anchor < reading->request->seen)
+        json_object_set_new(reading->answer, "outdated", json_true());
     json_array_extend(reading->list, reading->request->proven);
     name_anchor(reading);
     reading->next = progress->next;

@@ -165,7 +165,7 @@ static int prove_observation(const struct invocation *invocation)
                                          OPTION_nonce, OPTION_content, OPTION_archive};
     struct apm2_error_detail why;
     struct observer observer;
-    char *text = NULL;
+    struct apm2_call *call = NULL;
 
     for (size_t i = 0; i < N_ELEMENTS(others); i++)
         if (has_option(invocation, others[i]) || invocation->n_args > 0 ||
@@ -177,11 +177,16 @@ static int prove_observation(const struct invocation *invocation)
     observer.query.id = invocation->option[OPTION_observation];
     observer.query.member = invocation->option[OPTION_member];
     observer.query.complete = has_option(invocation, OPTION_complete);
-    if (apm2_observe_read(observer.session.session, &observer.query, &text, &why))
-        (void)deliver(invocation, observer.session.chain, text, &observer.error);
+    if (apm2_call_observations(observer.session.session, &observer.query, &call, &why) &&
+        apm2_call_wait(call, APM2_FOREVER) && apm2_call_result(call, &why))
+        (void)deliver(invocation, observer.session.chain, apm2_call_json(call), &observer.error);
     else if (command_fail_detail(&observer.error, &why) == APM_ERR_PRUNED)
         command_hint(&observer.error, "make a new anchor on a node's host: apm2 observe anchor");
-    free(text);
+    if (observer.error.err == APM_OK && apm2_call_proof_is_outdated(call))
+        (void)fputs("apm2: note: this proof may show an older value, because newer writes were not "
+                    "anchored in time: ask again later, or see apm2 sync status\n",
+                    stderr);
+    apm2_call_close(&call);
     return observer_close(&observer);
 }
 

@@ -22,7 +22,7 @@
 struct proof_call {
     struct canvass canvass;
     struct entry_key prefix; /* of the wanted keys; for a member its whole key */
-    bool is_complete, is_of_member;
+    bool is_complete, is_of_member, is_outdated;
     uint32_t source;  /* the seat that has sent `page` */
     uint64_t sources; /* all seats that have sent pages since the last fault */
     json_t *page;
@@ -169,6 +169,7 @@ static void add_first_page(struct apm2_call *call)
 
     json_decref(report);
     self->check.prefix = self->prefix;
+    self->is_outdated = json_flag(self->page, "outdated");
     self->entries = json_array();
     self->size = json_incref(json_object_get(self->page, "size"));
     if (!is_anchor || self->check.anchor < json_u64(self->canvass.args, "anchor") ||
@@ -333,4 +334,9 @@ struct apm2_call *call_observation_proof(struct apm2_session *session,
     canvass_begin(&self->canvass, &call->task);
     engine_unlock(session->engine);
     return call;
+}
+
+bool apm2_call_proof_is_outdated(const struct apm2_call *call)
+{
+    return ((const struct proof_call *)call->state)->is_outdated;
 }

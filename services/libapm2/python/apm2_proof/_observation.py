@@ -8,7 +8,8 @@ from typing import Any
 
 from ._binary import Reader, Unreadable, digest, hashed, pieces, record
 from ._document import Object, _blob, _check, _number
-from ._sentence import _time
+from ._sentence import _QUOTED_BYTES_MAX, _time
+from ._text import show
 from ._verdicts import NotValid, require
 
 _COMPLETE = "apm2-observation-proof/2"
@@ -161,6 +162,16 @@ def _whole(proven: list[Object]) -> tuple[str, Object]:
     return f" had the total {up - down} at", facts
 
 
+def _part(proven: list[Object]) -> str:
+    """What any other proof shows beside the name of its first entry."""
+    if len(proven) > 1:
+        return f", with {len(proven) - 1} more,"
+    if proven[0]["rule"] != "set_union":
+        return ""
+    member = show(proven[0]["value"])
+    return f", with the member {member}," if len(member.encode()) <= _QUOTED_BYTES_MAX else ""
+
+
 def _anchor(of_anchor: Object) -> Object:
     event = of_anchor.pop("content", {}).get("events", [{}])[0]
     claim = of_anchor.get("record", {})
@@ -178,8 +189,7 @@ def report(file: Object, of_anchor: Object) -> Object:
     require(isinstance(entries, list) and len(entries) > 0, "MALFORMED")
     anchor = _anchor(of_anchor)
     proven = _proven(file, anchor["state"])
-    more = f", with {len(proven) - 1} more," if len(proven) > 1 else ""
-    words, facts = _whole(proven) if is_whole else (f"{more} was observed by", {})
+    words, facts = _whole(proven) if is_whole else (f"{_part(proven)} was observed by", {})
     sentence = (
         f"valid: {proven[0]['kind']} of {proven[0]['id']} in namespace {proven[0]['namespace']}"
         f"{words} anchor {anchor['number']} of {_time(anchor['time_ms'])}, "
