@@ -11,8 +11,9 @@
 
 json_t *key_names_read(const struct invocation *invocation)
 {
-    json_t *args = json_pack("{s:s*}", "namespace", invocation->option[OPTION_namespace]),
-           *body = NULL;
+    json_t *args = json_pack("{s:s*, s:o*}", "namespace", invocation->option[OPTION_namespace],
+                             "stale", has_option(invocation, OPTION_stale) ? json_true() : NULL);
+    json_t *body = NULL;
     const struct reading reading = {.invocation = invocation, .request = {NULL, "key_names", args}};
     struct command_error ignored = {0};
     json_t *names = policy_names_of(read_quietly(reading, &body, &ignored) == APM_OK ? body : NULL);

@@ -156,6 +156,7 @@ static json_t *read_names(const struct observer *observer)
     struct invocation asked = *observer->invocation;
 
     asked.option[OPTION_stale] = "";
+    asked.option[OPTION_json] = ""; /* no notes about nodes that do not answer */
     asked.option[OPTION_timeout] = "1s";
     return key_names_read(&asked);
 }
@@ -166,6 +167,11 @@ struct key_label observer_author(struct observer *observer, const json_t *item)
 
     if (author[0] == 0 && !json_flag(item, "removed"))
         return key_label("(shared)", NULL);
+    return observer_key(observer, author);
+}
+
+struct key_label observer_key(struct observer *observer, const char *author)
+{
     if (strspn(author, "0123456789abcdef") != 2 * sizeof(struct key))
         return key_label(author, NULL);
     if (observer->names == NULL)
@@ -186,6 +192,17 @@ static const char *standing_of(const json_t *value)
     return json_u64(value, "anchor") > 0 ? "anchored" : "new";
 }
 
+/* Free it. */
+static char *value_text(const json_t *value)
+{
+    if (json_u64(value, "decreases") == 0)
+        return observer_text(json_object_get(value, "value"));
+    return mem_printf("%lld (+%llu, -%llu)",
+                      (long long)json_integer_value(json_object_get(value, "value")),
+                      (unsigned long long)json_u64(value, "increases"),
+                      (unsigned long long)json_u64(value, "decreases"));
+}
+
 void observer_print_values(struct observer *observer, struct table *table, const json_t *values)
 {
     static const char *const headers[] = {"ID", "KIND", "AUTHOR", "STATE", "VALUE"};
@@ -195,7 +212,7 @@ void observer_print_values(struct observer *observer, struct table *table, const
     table->is_whole = true;
     for (size_t i = 0; i < json_array_size(values); i++) {
         const json_t *value = json_array_get(values, i);
-        char *text = observer_text(json_object_get(value, "value"));
+        char *text = value_text(value);
         table_add(table, (const char *[]){json_text(value, "id"), json_text(value, "kind"),
                                           observer_author(observer, value).text, standing_of(value),
                                           json_flag(value, "removed") ? "" : text});

@@ -51,5 +51,6 @@ void observer_print_json(const json_t *json);
 char *observer_text(const json_t *value);
 /* A node's name, or a key's name and first digits. */
 struct key_label observer_author(struct observer *observer, const json_t *item);
+struct key_label observer_key(struct observer *observer, const char *author);
 
 #endif
