@@ -99,6 +99,7 @@ cli_sources = files(
   'commands/cmd_node_init.c', 'commands/cmd_node_join.c', 'commands/cmd_node_upgrade.c', 'commands/cmd_observe_conflicts.c',
   'commands/cmd_observe_get.c', 'commands/cmd_observe_add.c', 'commands/cmd_observe_anchor.c',
   'commands/cmd_observe_check.c', 'commands/cmd_observe_late.c', 'commands/cmd_observe_remove.c',
+  'commands/cmd_observe_usage.c',
   'commands/cmd_observe_watch.c', 'observe/observer.c', 'observe/reporting.c',
   'commands/cmd_observe_list.c', 'commands/cmd_observe_put.c', 'commands/cmd_observe_state.c',
   'commands/cmd_schema_handshake.c', 'commands/cmd_schema_list.c',

@@ -116,6 +116,9 @@ enum apm2_observe_what {
     APM2_OBSERVE_LATE,      /* {"late", "nodes", "next"} */
     APM2_OBSERVE_FILE,      /* the newest of `id`: {"sha256", "size", "base64", "nodes"} */
     APM2_OBSERVE_PROOF,     /* of the anchored values of `id`: a file for apm2_proof_verify */
+    /* {"usage", "nodes", "next"}: the namespace's bytes of quota, as {"key", "origin", "bytes"}.
+     * Rows that a capability pays for also have "tenant" and "tenant_bytes". Keys can repeat. */
+    APM2_OBSERVE_USAGE,
 };
 
 struct apm2_observe_query {

@@ -12,6 +12,7 @@
 #include "services/anti-entropy/merged/awaited.h"
 #include "services/anti-entropy/requests/lookups.h"
 #include "services/anti-entropy/requests/proofs.h"
+#include "services/anti-entropy/requests/usage.h"
 #include "services/anti-entropy/requests/values.h"
 
 #define PAGE_VALUES_MAX 1000u
@@ -27,6 +28,7 @@ static const struct operation {
     {"watch", watch_read, "values"},
     {"conflicts", lookup_conflicts, "conflicts"},
     {"late", lookup_late, "late"},
+    {"usage", usage_list, "usage"},
     {"file", lookup_file, NULL},
     {"anchor", lookup_anchor, NULL},
     {"proof", lookup_proof, "entries"},

@@ -49,7 +49,8 @@ static json_t *send_signed(struct observer *observer, const struct apm2_report *
         command_hint(error, "name a key with the right %s, with --key or APM2_KEY",
                      report_right(report->items->op));
     if (error->err == APM_ERR_QUOTA)
-        command_hint(error, "apm2 observe remove ID");
+        command_hint(
+            error, "apm2 observe usage shows who takes the room, and apm2 observe remove frees it");
     if (error->err == APM_ERR_UNDECIDED)
         command_hint(error,
                      "a put or a removal can be repeated; so can an addition with --request-id");

@@ -14,6 +14,8 @@
 #include "common/platform/proof/entry_json.h"
 
 #define AGAIN_MS 100u
+#define FILE_AGAIN_MS 1000u
+#define FILE_RESTARTS_MAX 8u
 #define WAIT_MAX_MS 10000u
 #define PIECE_HOLD_MS 4000u
 #define PAGES_OF_ONE_MAX 512u
@@ -25,6 +27,7 @@ struct observe_call {
     uint64_t resume_ms;
     uint64_t first; /* the seats that answered first */
     bool has_differed;
+    uint32_t n_restarts;
     json_t *result;                    /* so far */
     uint32_t n_pages, n_nodes, source; /* the seat of the last answer */
     struct buf file;                   /* with a maximum: its pieces are being read */
@@ -147,6 +150,30 @@ static void choose_file(struct apm2_call *call, uint64_t now_ms)
     succeed(call, newest);
 }
 
+/* The node that has shown the value may be the only one with its file, however slow it is. */
+static bool awaits_file_holder(const struct observe_call *self)
+{
+    return self->file.max > 0 &&
+           !seats_have(self->canvass.refused | self->canvass.shunned, self->source);
+}
+
+/* The file has been replaced since its value was read, so the call reads the new value. */
+static void restart_file(struct apm2_call *call, uint64_t now_ms)
+{
+    struct observe_call *self = call->state;
+
+    buf_release(&self->file);
+    self->file = (struct buf){0};
+    json_decref(self->result);
+    self->result = NULL;
+    self->n_pages = self->n_nodes = 0;
+    self->n_restarts++;
+    self->canvass.hold_ms = 0;
+    json_object_del(self->canvass.args, "offset");
+    json_object_set_new(self->canvass.args, "op", json_string("list"));
+    ask_again(call, now_ms);
+}
+
 /* ---- answers ---- */
 
 static void take_page_of_one(struct apm2_call *call, const json_t *answer, uint64_t now_ms)
@@ -218,8 +245,31 @@ static void explain_read(struct apm2_call *call, struct apm2_error_detail *ret_d
             engine_seats(call->task.engine), APM_ERR_NOT_CURRENT,
             "too few nodes gave the same answer: the values keep changing, or nodes are cut off",
             ret_detail);
+    else if (awaits_file_holder(self))
+        seats_fail(engine_seats(call->task.engine), APM_ERR_TIMED_OUT,
+                   "no node that has the file has sent it in time: allow more time", ret_detail);
     else
         (void)canvass_explain(&self->canvass, ret_detail);
+}
+
+static void handle_no_answer(struct apm2_call *call, uint64_t now_ms)
+{
+    struct observe_call *self = call->state;
+    struct canvass *canvass = &self->canvass;
+    struct apm2_error_detail why;
+
+    if (canvass_explain(canvass, &why) == 0)
+        return;
+    const bool lacks_file = self->file.max > 0 && refusal_in(&why).err == APM_ERR_NOT_FOUND;
+    if (lacks_file && awaits_file_holder(self)) {
+        /* The others may get the file meanwhile. */
+        fanout_call(&canvass->fanout, canvass->refused, now_ms + FILE_AGAIN_MS);
+        fanout_send(&canvass->fanout, now_ms);
+    } else if (lacks_file && self->n_restarts < FILE_RESTARTS_MAX) {
+        restart_file(call, now_ms);
+    } else {
+        call_end(call, &why);
+    }
 }
 
 static void step(struct apm2_call *call, uint64_t now_ms)
@@ -230,7 +280,6 @@ static void step(struct apm2_call *call, uint64_t now_ms)
         self->file.max == 0 && (self->what == APM2_OBSERVE_LIST || self->what == APM2_OBSERVE_GET ||
                                 self->what == APM2_OBSERVE_FILE);
     const uint32_t n_required = is_compared ? self->copies : 1;
-    struct apm2_error_detail why;
 
     if (now_ms < self->resume_ms) {
         task_at(&call->task, self->resume_ms);
@@ -245,8 +294,7 @@ static void step(struct apm2_call *call, uint64_t now_ms)
     if (!canvass_gather(canvass, n_wanted, now_ms) && !call_is_late(call, now_ms))
         return;
     if (canvass->answered == 0) {
-        if (canvass_explain(canvass, &why) > 0)
-            call_end(call, &why);
+        handle_no_answer(call, now_ms);
         return;
     }
     self->first = (self->first & canvass->answered) != 0 ? self->first & canvass->answered
@@ -265,11 +313,12 @@ static void step(struct apm2_call *call, uint64_t now_ms)
 const char *call_observations_flaw(const struct apm2_observe_query *query)
 {
     if (query->size < offsetof(struct apm2_observe_query, member) ||
-        query->what > APM2_OBSERVE_PROOF)
+        query->what > APM2_OBSERVE_USAGE)
         return "size: set it to sizeof(struct apm2_observe_query), and `what` to one of its values";
     if (query->what != APM2_OBSERVE_PROOF && (query->member != NULL || query->complete))
         return "member and complete: are only for proofs";
-    const bool needs_id = query->what == APM2_OBSERVE_GET || query->what >= APM2_OBSERVE_FILE;
+    const bool needs_id = query->what == APM2_OBSERVE_GET || query->what == APM2_OBSERVE_FILE ||
+                          query->what == APM2_OBSERVE_PROOF;
     if (query->id != NULL ? query->id[0] == 0 || !feed_id_is_valid(log_text(query->id)) : needs_id)
         return "id: must be 1 to 512 printable ASCII characters, without spaces";
     if (!feed_id_is_valid(log_text(query->prefix)))
@@ -292,7 +341,8 @@ static struct apm2_call *begin_read(struct apm2_session *session,
                                           .step = step,
                                           .explain = explain_read,
                                           .stop = stop};
-    static const char *const ops[] = {"list", "list", "watch", "conflicts", "late", "list"};
+    static const char *const ops[] = {"list", "list", "watch", "conflicts",
+                                      "late", "list", "proof", "usage"};
 
     if (!session_enter(session, ret_detail))
         return NULL;

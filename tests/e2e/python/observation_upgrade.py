@@ -32,6 +32,8 @@ class Upgrade(tenancy.Tenancy):
         self.report(seen, "anchored")
         self.report(seen, "anchored")
         self.assertEqual(self.fill(seen, "u/file"), 5)
+        (used,) = json.loads(command("observe", "usage", "--json"))["usage"]
+        self.assertEqual((used["bytes"] // 400_000, "tenant" in used), (5, False))
         self.clean_up_beside(self.tenant("big"), "big/", seen, "u/x")
         self.report(seen, "live")
         with self.assertRaisesRegex(apm2.Error, "version 5"):
@@ -51,3 +53,6 @@ class Upgrade(tenancy.Tenancy):
         seen.report([{"op": "remove", "id": f"u/file{n}"} for n in range(5)], copies=4)
         self.shows(seen, "u/file4", "Log", None)
         self.assertEqual(self.fill(seen, "u/more"), 5)
+        rows = json.loads(command("observe", "usage", "--json"))["usage"]
+        self.assertEqual({"tenant" in row for row in rows}, {True, False})
+        self.assertEqual((rows[0]["bytes"] // 400_000, rows[0]["origin"]), (5, used["key"]))
