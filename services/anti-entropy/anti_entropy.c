@@ -26,6 +26,8 @@ static void anti_entropy_turn(void *state, uint64_t now_ms)
     if (membership_has_changed(&entropy->roster.members, now_ms))
         anti_entropy_follow(entropy);
     watch_database(entropy);
+    heap_pool_turn(&entropy->heap_pool,
+                   entropy->peers.counts.bytes_in + entropy->peers.counts.bytes_out, now_ms);
     conflict_tally_turn(&entropy->conflicts, now_ms);
     (void)bus_turn(entropy->peers.bus, now_ms);
     registry_relay_turn(&entropy->relay, now_ms);

@@ -7,6 +7,7 @@
 #ifndef APM2_ANTI_ENTROPY_ANTI_ENTROPY_H
 #define APM2_ANTI_ENTROPY_ANTI_ENTROPY_H
 
+#include "common/platform/os/heap_pool.h"
 #include "services/anti-entropy/blocks/block_fetcher.h"
 #include "services/anti-entropy/blocks/ledger_copy.h"
 #include "services/anti-entropy/blocks/ledger_diff.h"
@@ -24,6 +25,7 @@ struct anti_entropy {
     struct worker_thread *worker;
     struct feed_roster roster;
     struct data_peers peers;
+    struct heap_pool heap_pool; /* for reports with files */
 
     struct block_fetcher fetcher;
     struct range_server ranges;

@@ -11,7 +11,7 @@
 #define SESSION                                                                                    \
     "SET enable_seqscan = off; SET enable_bitmapscan = off; SET enable_sort = off; SET "           \
     "enable_hashjoin = off; SET enable_mergejoin = off; SET jit = off; SET synchronous_commit = "  \
-    "off; SET client_min_messages = error"
+    "off; SET client_min_messages = error; SET default_toast_compression = lz4"
 #define VACUUM_BYTES_MAX (64u * MIB)
 #define ENTRY "key, entry, leaf, layer, bucket"
 #define PAGE(columns, bytes, order, rows)                                                          \
