@@ -37,6 +37,7 @@ struct worker_status {
 /* What admission holds of a quota while a report is being written. The loop only hands it back. */
 struct reservation {
     uint64_t account, room;
+    uint64_t large_since_ms; /* when a large report was admitted; otherwise 0 */
 };
 
 struct peer_frame {

@@ -11,6 +11,14 @@
 /* A tenant is slowed down once it has so much room, or work of this age, waiting at this node. */
 #define AHEAD_BYTES_MAX (4u * MIB)
 #define AHEAD_MS_MAX 1000u
+/* The records of all tenants share the feeds, where a large one cannot be sliced. */
+#define CONTENDED_AHEAD_BYTES_MAX (900u * KIB)
+#define CONTENDED_MS 2000u
+/* All nodes then need about so many times as long for a large report as this one took to write it.
+ */
+#define REST_FACTOR 8u
+#define REST_MS_MAX 500u
+#define LARGE_BYTES (256u * KIB)
 #define PATIENCE_MS 2000u
 /* The room of an item beside its bytes, at most. */
 #define ITEM_ROOM_MAX 800u
@@ -108,11 +116,36 @@ static uint64_t room_of_queue(const struct merge_queue *queue)
     return queue != NULL ? queue->n_bytes + queue->n_items * ITEM_ROOM_MAX : 0;
 }
 
+static bool is_large(const struct admission *self)
+{
+    return self->request->relay.report.size > LARGE_BYTES;
+}
+
+/* A tenant's large reports go in the order of their arrival. */
+static bool waits_for_turn(struct admission *self, bool is_ahead)
+{
+    struct admitted_room *admitted = self->admitted;
+    const uint64_t now_ms = clock_mono_ms(), came_ms = self->request->came_ms;
+
+    if (!is_large(self))
+        return is_ahead;
+    if (admitted->oldest_ms + PATIENCE_MS < now_ms || came_ms < admitted->oldest_ms)
+        admitted->oldest_ms = came_ms;
+    if (is_ahead || now_ms < admitted->rests_until_ms ||
+        (admitted->oldest_ms != 0 && came_ms > admitted->oldest_ms))
+        return true;
+    admitted->oldest_ms = 0;
+    return false;
+}
+
 /* What other nodes say of a tenant could be a lie, so only this node's own queue slows it down. */
 static enum apm_err keep_pace(struct admission *self)
 {
     static const char why[] = "this tenant reports faster than the node merges: try again";
     struct admitted_room *admitted = self->admitted;
+    const uint64_t ahead_max = clock_mono_ms() < self->admitter->contended_until_ms
+                                   ? CONTENDED_AHEAD_BYTES_MAX
+                                   : AHEAD_BYTES_MAX;
     struct awaited everything = self->awaited;
 
     if (!pace_allows(&admitted->pace, clock_mono_ms()))
@@ -120,7 +153,7 @@ static enum apm_err keep_pace(struct admission *self)
                      "this tenant reports faster than the nodes make anchors: try again, and see "
                      "apm2 sync status");
     everything.serial = &(uint64_t){0};
-    if (admitted->unread > AHEAD_BYTES_MAX / 4 || self->request->serial != 0) {
+    if (admitted->unread > ahead_max / 4 || self->request->serial != 0) {
         if (!awaited_read(self->state, &everything))
             return delay(self, REQUEST_UNFINISHED, why);
         admitted->unread = 0;
@@ -128,12 +161,13 @@ static enum apm_err keep_pace(struct admission *self)
     struct merge_queue *queue =
         awaited_of_tenant(self->state, self->report->space, self->awaited.tenant).accepted_here;
     if (queue != NULL && clock_mono_ms() >= queue->stuck_until_ms &&
-        (room_of_queue(queue) > AHEAD_BYTES_MAX ||
+        (room_of_queue(queue) > ahead_max ||
          clock_mono_ms() > queue->first->came_ms + AHEAD_MS_MAX)) {
         (void)live_merge_queue(self->state, queue);
         return delay(self, REQUEST_UNFINISHED, why);
     }
-    return admitted->unwritten > AHEAD_BYTES_MAX ? delay(self, REQUEST_PARKED, why) : APM_OK;
+    return waits_for_turn(self, admitted->unwritten > ahead_max) ? delay(self, REQUEST_PARKED, why)
+                                                                 : APM_OK;
 }
 
 static enum apm_err check_room(struct admission *self, struct room room, uint64_t earlier)
@@ -220,11 +254,12 @@ static enum apm_err admit_with(struct admission *self, struct span payer)
                     self->report->items.n + self->request->relay.report.size / KIB))
         anchorer_want(self->admitter->anchorer, facts.now_ms + REPORT_AGE_MAX_MS);
     self->admitted->unwritten += room.of_share;
-    merged_emit(
-        state,
-        (struct to_loop){
-            .kind = TO_LOOP_ADMITTED,
-            .admitted = {self->request->ticket, {place, room.of_share}, n_late, record->claim}});
+    merged_emit(state, (struct to_loop){
+                           .kind = TO_LOOP_ADMITTED,
+                           .admitted = {self->request->ticket,
+                                        {place, room.of_share, is_large(self) ? facts.now_ms : 0},
+                                        n_late,
+                                        record->claim}});
     return APM_OK;
 }
 
@@ -269,11 +304,22 @@ enum request_step admit_report(struct admitter *admitter, struct request *reques
     return REQUEST_ENDED;
 }
 
+void admit_note_tenant(struct admitter *admitter, uint64_t tenant)
+{
+    if (tenant != admitter->last_tenant)
+        admitter->contended_until_ms = clock_mono_ms() + CONTENDED_MS;
+    admitter->last_tenant = tenant;
+}
+
 void admit_written(struct admitter *admitter, const struct written_report *written)
 {
     struct admitted_room *admitted = &admitter->tenants[written->reservation.account];
 
     admitted->unwritten -= written->reservation.room;
     admitted->unread += written->reservation.room;
+    const uint64_t now_ms = clock_mono_ms(), since_ms = written->reservation.large_since_ms;
+    const uint64_t rest_ms = REST_FACTOR * (now_ms - since_ms);
+    if (since_ms != 0 && now_ms < admitter->contended_until_ms)
+        admitted->rests_until_ms = now_ms + (rest_ms < REST_MS_MAX ? rest_ms : REST_MS_MAX);
     admitter->state->is_short_of_room |= written->lacked_room;
 }

@@ -61,6 +61,7 @@ void requests_add(struct requests *requests, const struct client_request *messag
     struct request *request = request_new(message);
     struct tenant_requests *own = *link_to(requests, request->relay.tenant);
 
+    admit_note_tenant(requests->admitter, request->relay.tenant);
     if (own == NULL) {
         own = mem_new(1, sizeof(*own));
         *own = (struct tenant_requests){.next = requests->tenants, .tenant = request->relay.tenant};
