@@ -138,9 +138,11 @@ int cleanup_run(const struct invocation *invocation)
     table_init(&self.table, headers, N_ELEMENTS(headers));
     self.table.is_whole = true;
     if (observer_open(invocation, APM2_OBSERVE_LIST, false, observer) == APM_OK &&
-        read_options(&self) == APM_OK && reporting_open(observer, &self.session) == APM_OK)
+        read_options(&self) == APM_OK &&
+        reporting_open(observer, "observe/remove", &self.session) == APM_OK)
         while (clean_page(&self) == APM_OK && observer->after != NULL)
             (void)fflush(stdout);
+    const bool has_asked = self.session.session != NULL;
     read_session_close(&self.session);
     if (observer->error.err == APM_OK) {
         print_result(&self);
@@ -149,7 +151,7 @@ int cleanup_run(const struct invocation *invocation)
         (void)fprintf(stderr, "; to skip these, repeat the command with --after %s\n",
                       observer->after);
     }
-    if (observer->error.err == APM_ERR_DENIED)
+    if (has_asked && observer->error.err == APM_ERR_DENIED)
         command_hint(&observer->error, "name a key with the right observe/remove for the whole "
                                        "prefix, with --key or APM2_KEY");
     if (observer->error.err == APM_ERR_UNDECIDED || observer->error.err == APM_ERR_BUSY)

@@ -16,17 +16,22 @@
 #include "services/libapm2/observe/report_build.h"
 #include "common/platform/os/explain.h"
 
+#define KEY_HINT "name a key with the right %s, with --key or APM2_KEY"
 #define PROGRESS_BYTES (256u * MIB)
 
-enum apm_err reporting_open(struct observer *observer, struct read_session *ret_session)
+enum apm_err reporting_open(struct observer *observer, const char *right,
+                            struct read_session *ret_session)
 {
     struct command_error *error = &observer->error;
     struct cluster cluster;
 
     if (cluster_open(observer->invocation, &cluster, error) != APM_OK)
         return error->err;
-    if (cluster.actor_key[0] == 0)
-        return command_fail(error, APM_ERR_DENIED, "this report needs an actor's signature");
+    if (cluster.actor_key[0] == 0) {
+        (void)command_fail(error, APM_ERR_DENIED, "this report needs an actor's signature");
+        command_hint(error, KEY_HINT, right);
+        return error->err;
+    }
     return read_session_open(observer->invocation, &cluster, NULL, ret_session, error);
 }
 
@@ -38,16 +43,15 @@ static json_t *send_signed(struct observer *observer, const struct apm2_report *
     json_t *result = NULL;
     char *text = NULL;
 
-    if (reporting_open(observer, &session) == APM_OK) {
-        if (apm2_observe_report(session.session, report, &text, &why))
-            result = json_loads(text, 0, NULL);
-        else
-            (void)command_fail_detail(error, &why);
-        read_session_close(&session);
-    }
+    if (reporting_open(observer, report_right(report->items->op), &session) != APM_OK)
+        return NULL;
+    if (apm2_observe_report(session.session, report, &text, &why))
+        result = json_loads(text, 0, NULL);
+    else
+        (void)command_fail_detail(error, &why);
+    read_session_close(&session);
     if (error->err == APM_ERR_DENIED)
-        command_hint(error, "name a key with the right %s, with --key or APM2_KEY",
-                     report_right(report->items->op));
+        command_hint(error, KEY_HINT, report_right(report->items->op));
     if (error->err == APM_ERR_QUOTA)
         command_hint(
             error, "apm2 observe usage shows who takes the room, and apm2 observe remove frees it");

@@ -12,7 +12,7 @@
 int reporting_send(const struct invocation *invocation, const struct apm2_observation *item);
 
 /* A session that signs with the actor's key and reaches all nodes. */
-WARN_UNUSED enum apm_err reporting_open(struct observer *observer,
+WARN_UNUSED enum apm_err reporting_open(struct observer *observer, const char *right,
                                         struct read_session *ret_session);
 
 struct measured_file {
