@@ -76,14 +76,25 @@ def await_all_nodes(seen, tenant, anchored):
     while time.monotonic() < end_s:
         shown = seen.get(name, "Mark", copies=4, timeout=PATIENCE_S)
         if shown and shown.value == mark:
-            if shown.anchor > 0 or not anchored:
+            if not anchored:
+                return
+            if shown.anchor > 0:
+                await_rest()
                 return
             if time.monotonic() > anchor_due_s:
-                argv = [APM2, "--cluster", CLUSTER, "--timeout=30s", "observe", "anchor"]
+                argv = [APM2, "--cluster", CLUSTER, "--timeout=300s", "observe", "anchor"]
                 subprocess.run(argv, stdout=subprocess.DEVNULL, check=False)
                 anchor_due_s = time.monotonic() + 5
         time.sleep(0.05)
     sys.exit(f"the nodes have not caught up with {tenant} in {PATIENCE_S} s")
+
+
+def await_rest():
+    """A node shows an anchor's values while it still moves their rows."""
+    last_s = 0
+    while (now_s := cpu_s()) > last_s + 0.1:
+        last_s = now_s
+        time.sleep(0.5)
 
 
 def cost(seen, tenant, items):
