@@ -227,9 +227,10 @@ void tables_adopt(struct tables *tables, uint64_t number, struct span manifest)
 }
 
 /* tables_adopt has moved them all. */
-void tables_adopt_buckets(struct tables *tables, uint32_t from, uint32_t below)
+bool tables_adopt_page(struct tables *tables, struct entry_key *after)
 {
-    (void)tables, (void)from, (void)below;
+    (void)tables, (void)after;
+    return false;
 }
 
 struct table_rows tables_manifest(struct tables *tables)

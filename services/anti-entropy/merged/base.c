@@ -13,8 +13,6 @@
 #define SCRUB_FIRST_MS 3000u
 #define BUCKETS_AT_ONCE 32u
 #define LEAVES_AT_ONCE 2000u
-#define ADOPTED_ROWS_AT_ONCE 1000u
-#define SMALL_ENTRY_BYTES 200u
 #define EXPIRY_SAMPLE 256u
 
 /* ---- the manifest ---- */
@@ -149,15 +147,12 @@ static bool merge_up_to(struct merged_state *state, const struct manifest *next)
     return true;
 }
 
-static void move_buckets(struct merged_state *state, uint64_t n_rows)
+static void move_draft(struct merged_state *state)
 {
-    const uint32_t step = (uint32_t)(ENTRY_BUCKETS / (1 + n_rows / ADOPTED_ROWS_AT_ONCE)) + 1;
+    struct entry_key after = {.size = 0};
 
-    for (uint32_t from = 0; from < ENTRY_BUCKETS; from += step) {
-        if (from > 0)
-            state->host.pause(state->host.context);
-        tables_adopt_buckets(state->tables, from, from + step);
-    }
+    while (tables_adopt_page(state->tables, &after))
+        state->host.pause(state->host.context);
     tables_commit(state->tables);
     state->is_adopting = false;
 }
@@ -195,8 +190,7 @@ void base_adopt(struct merged_state *state, const struct manifest *next, bool is
     read_feeds(state, keeps_feeds);
     if (keeps_feeds)
         renew_live(state, true, is_as_shown);
-    move_buckets(state, is_fetched ? mark_at(next->is.sizes, 0) / SMALL_ENTRY_BYTES * ENTRY_BUCKETS
-                                   : state->draft.n_rows);
+    move_draft(state);
     if (!keeps_feeds)
         renew_live(state, false, is_as_shown);
     find_expiry(state);

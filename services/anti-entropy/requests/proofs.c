@@ -46,6 +46,7 @@ static bool awaits_anchor(struct reading *reading, uint64_t patience_ms, uint64_
         state->base.is.number < request->seen && now_ms < request->came_ms + patience_ms;
     if (reading->waits && now_ms >= state->adopted_ms + gap_ms)
         anchorer_want(reading->anchorer, request->came_ms + patience_ms);
+    reading->waits |= state->is_adopting && now_ms < request->came_ms + patience_ms;
     return reading->waits;
 }
 

@@ -66,10 +66,10 @@ void tables_clear(struct tables *tables, enum layer layer);
 /* Makes the bucket empty in DRAFT. */
 void tables_blank(struct tables *tables, uint32_t bucket);
 /* Clears LIVE, and begins to make DRAFT part of BASE. From now on, reads of entries and leaves
- * treat it as that, and tables_commit does nothing, until tables_adopt_buckets has moved the last
- * bucket. */
+ * treat it as that, and tables_commit does nothing, until tables_adopt_page returns false. */
 void tables_adopt(struct tables *tables, uint64_t number, struct span manifest);
-void tables_adopt_buckets(struct tables *tables, uint32_t from, uint32_t below);
+/* Moves the next rows. `after` begins empty. */
+bool tables_adopt_page(struct tables *tables, struct entry_key *after);
 struct table_rows tables_manifest(struct tables *tables);
 
 /* ---- feeds ---- */

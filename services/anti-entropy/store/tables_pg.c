@@ -352,17 +352,30 @@ void tables_adopt(struct tables *tables, uint64_t number, struct span manifest)
     tables->is_adopting = true;
 }
 
-/* The subquery hides the layer from the planner, so that it takes the index of buckets. */
-void tables_adopt_buckets(struct tables *tables, uint32_t from, uint32_t below)
+/* In the order of the keys, so that neighbours stay on the same pages. The subqueries hide the
+ * layer from the planner, which would otherwise read the whole layer by its own index each time. */
+bool tables_adopt_page(struct tables *tables, struct entry_key *after)
 {
-    static const char sql[] =
-        "WITH moved AS (DELETE FROM feed_state WHERE layer > 1 AND bucket >= $1::bigint AND bucket "
-        "< $2::bigint AND layer = (SELECT 2) RETURNING *), gone AS (DELETE FROM feed_state WHERE "
-        "layer + 0 = 3 AND key = ANY (ARRAY(SELECT key FROM moved WHERE entry = ''))) " PUT(
+    static const char next[] = PAGE("key", "entry", "key",
+                                    "SELECT key, entry FROM feed_state WHERE key > $1::bytea AND "
+                                    "layer = (SELECT 2) ORDER BY key");
+    static const char move[] =
+        "WITH moved AS (DELETE FROM feed_state WHERE key > $1::bytea AND key <= $2::bytea AND "
+        "layer = (SELECT 2) RETURNING *), gone AS (DELETE FROM feed_state WHERE layer + 0 = 3 AND "
+        "key = ANY (ARRAY(SELECT key FROM moved WHERE entry = ''))) " PUT(
             "3") "moved WHERE entry <> ''" OR_REPLACE;
+    struct table_rows rows = tables_read(tables, TABLES_SQL(next, db_bytes(entry_key_span(after))));
 
-    tables_write(tables, TABLES_SQL(sql, db_u64(from), db_u64(below)));
-    tables->is_adopting = below < ENTRY_BUCKETS;
+    tables->is_adopting = rows.n > 0;
+    if (rows.n > 0) {
+        const struct span last = rows.at[rows.n - 1].key;
+        tables_write(tables, TABLES_SQL(move, db_bytes(entry_key_span(after)), db_bytes(last)));
+        entry_key_set(
+            after,
+            span_of(last.data, last.size < ENTRY_KEY_BYTES_MAX ? last.size : ENTRY_KEY_BYTES_MAX));
+    }
+    table_rows_release(&rows);
+    return tables->is_adopting;
 }
 
 struct table_rows tables_manifest(struct tables *tables)

@@ -234,15 +234,28 @@ static void get_manifest(struct sql_call *call)
         sql_emit(call, TUPLE(note[N_NAME], note[N_BYTES]));
 }
 
-static void adopt_buckets(struct sql_call *call)
+static void get_draft_keys(struct sql_call *call)
+{
+    size_t n = 0, size = 0;
+
+    EACH_ROW (row, call->tables->of[T_ENTRY]) {
+        if (layer_of(*row) != DRAFT_LAYER || cells_cmp((*row)->at, &call->p[1], 1) <= 0)
+            continue;
+        if (n++ == 512 || size >= 262144)
+            break;
+        size += (*row)->at[E_BYTES].size;
+        sql_emit(call, TUPLE((*row)->at[E_KEY]));
+    }
+}
+
+static void adopt_rows(struct sql_call *call)
 {
     const struct tuples *rows = &call->tables->of[T_ENTRY];
 
     for (uint32_t i = rows->n; i-- > 0;) {
         const struct tuple *row = rows->list[i];
-        const uint64_t bucket = cell_number(row->at[E_BUCKET]);
-        if (layer_of(row) != DRAFT_LAYER || bucket < sql_number(call, 1) ||
-            bucket >= sql_number(call, 2))
+        if (layer_of(row) != DRAFT_LAYER || cells_cmp(row->at, &call->p[1], 1) <= 0 ||
+            cells_cmp(row->at, &call->p[2], 1) > 0)
             continue;
         const struct tuple *moved =
             sql_set(call, T_ENTRY, row, E_LAYER, layer_cell(ANCHORED_LAYER));
@@ -365,7 +378,8 @@ const struct sql_statement sql_merged[] = {
     {"SELECT DISTINCT key, ''::bytea", blank_bucket, T_ENTRY, SQL_RARE},
     {"^INSERT INTO feed_note VALUES ('manifest'", put_manifest, T_NOTE, 0},
     {"^SELECT name, bytes FROM feed_note", get_manifest, T_NOTE, 0},
-    {"^WITH moved AS", adopt_buckets, T_ENTRY, 0},
+    {"(SELECT key, entry FROM feed_state", get_draft_keys, T_ENTRY, 0},
+    {"^WITH moved AS", adopt_rows, T_ENTRY, 0},
     {"^WITH put AS (INSERT INTO feed_conflict", put_conflicts, T_CONFLICT, 0},
     {"^DELETE FROM feed_conflict WHERE branch", end_conflicts, T_CONFLICT, SQL_TIES},
     {"DELETE FROM feed_conflict WHERE lost_ms", sweep_conflicts, T_CONFLICT, 0},
