@@ -107,7 +107,7 @@ struct tenant_backlog awaited_of_tenant(const struct merged_state *state, struct
                                         uint64_t tenant)
 {
     const uint64_t mark = mark_of(space);
-    struct tenant_backlog sum = {0, 0, NULL};
+    struct tenant_backlog sum = {0, 0, NULL, NULL};
 
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         const struct merged_feed *feed = state->feeds[i];
@@ -119,6 +119,8 @@ struct tenant_backlog awaited_of_tenant(const struct merged_state *state, struct
             sum.n_bytes += queue->n_bytes;
             if (feed->author == merged_own_mark(state))
                 sum.accepted_here = queue;
+            if (sum.earliest == NULL || queue->first->hlc < sum.earliest->first->hlc)
+                sum.earliest = queue;
         }
     }
     return sum;

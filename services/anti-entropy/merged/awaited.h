@@ -28,6 +28,7 @@ bool awaited_read(struct merged_state *state, const struct awaited *awaited);
 struct tenant_backlog {
     uint64_t n_items, n_bytes;
     struct merge_queue *accepted_here; /* NULL: nothing that this node has accepted */
+    struct merge_queue *earliest;      /* by its first record; NULL: there is none */
 };
 struct tenant_backlog awaited_of_tenant(const struct merged_state *state, struct span space,
                                         uint64_t tenant);

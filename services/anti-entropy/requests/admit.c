@@ -158,12 +158,15 @@ static enum apm_err keep_pace(struct admission *self)
             return delay(self, REQUEST_UNFINISHED, why);
         admitted->unread = 0;
     }
-    struct merge_queue *queue =
-        awaited_of_tenant(self->state, self->report->space, self->awaited.tenant).accepted_here;
+    const struct tenant_backlog queued =
+        awaited_of_tenant(self->state, self->report->space, self->awaited.tenant);
+    struct merge_queue *queue = queued.accepted_here;
     if (queue != NULL && clock_mono_ms() >= queue->stuck_until_ms &&
         (room_of_queue(queue) > ahead_max ||
          clock_mono_ms() > queue->first->came_ms + AHEAD_MS_MAX)) {
-        (void)live_merge_queue(self->state, queue);
+        /* Other nodes' copies must not fall behind, or each removal is written twice. */
+        (void)live_merge_queue(self->state,
+                               admitted->n_slices++ % 4 == 0 ? queue : queued.earliest);
         return delay(self, REQUEST_UNFINISHED, why);
     }
     return waits_for_turn(self, admitted->unwritten > ahead_max) ? delay(self, REQUEST_PARKED, why)

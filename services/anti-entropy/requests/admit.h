@@ -23,6 +23,7 @@ struct admitter {
         uint64_t unwritten, unread;
         uint64_t rests_until_ms; /* for large reports */
         uint64_t oldest_ms;      /* when the longest waiting of them came; 0: none waits */
+        uint32_t n_slices;       /* that its reports have merged */
         struct tenant_pace pace;
     } tenants[ADMIT_TENANTS];
 };
