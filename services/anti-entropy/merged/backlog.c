@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
 
 /* Beyond this, only small records stay in memory until their turn. */
 #define HELD_BYTES_MAX (16u * MIB)
@@ -40,10 +41,13 @@ static struct merge_queue **link_to_queue(struct feed_jobs *feed, uint64_t tenan
     return link;
 }
 
-static void free_queue(struct backlog *backlog, struct merge_queue *queue)
+static void free_queue(struct backlog *backlog, struct merge_queue **link)
 {
+    struct merge_queue *queue = *link;
+
+    MUST(queue != NULL);
     take_from_turns(backlog, queue);
-    *link_to_queue(queue->feed, queue->tenant) = queue->next_of_feed;
+    *link = queue->next_of_feed;
     queue->feed->n_queues--;
     free(queue);
 }
@@ -144,7 +148,7 @@ void backlog_end_turn(struct backlog *backlog, struct merge_queue *queue, uint32
     }
     pass_done_jobs(backlog, queue->feed);
     if (queue->first == NULL) {
-        free_queue(backlog, queue);
+        free_queue(backlog, link_to_queue(queue->feed, queue->tenant));
         return;
     }
     take_from_turns(backlog, queue);
@@ -157,7 +161,7 @@ bool backlog_restart(struct backlog *backlog, struct feed_jobs *feed, uint64_t a
         feed->first != NULL && feed->first->seq - 1 <= after && feed->last->seq >= after;
 
     while (feed->queues != NULL)
-        free_queue(backlog, feed->queues);
+        free_queue(backlog, &feed->queues);
     while (feed->first != NULL && (!has_all || feed->first->seq <= after))
         free_first_job(backlog, feed);
     backlog->n_behind -= feed->n_behind;
