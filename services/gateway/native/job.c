@@ -98,7 +98,7 @@ static json_t *blocker_of(const struct apm2_call *call, const struct apm2_error_
 
 /* The request has the form of the OpenAPI file. So what the library finds wrong with it is its
  * content, and gets the code that the validators would have given. */
-static void fail_call(struct job *job, json_t *more)
+void job_fail_call(struct job *job, json_t *more)
 {
     if (strcmp(job->why.error, apm_err_name(APM_ERR_BAD_INPUT)) == 0)
         (void)snprintf(job->why.error, sizeof(job->why.error), "%s",
@@ -113,13 +113,13 @@ static void on_call_done(void *state, struct apm2_call *call)
     if (apm2_call_result(call, &job->why))
         job->then(job, call);
     else
-        fail_call(job, blocker_of(call, &job->why));
+        job_fail_call(job, blocker_of(call, &job->why));
 }
 
 void job_await(struct job *job, bool is_started, job_fn *then)
 {
     if (!is_started) {
-        fail_call(job, NULL);
+        job_fail_call(job, NULL);
         return;
     }
     job->then = then;

@@ -92,4 +92,7 @@ void job_pass_revision(struct job *job, struct apm2_call *call);
 void job_pass_outcome(struct job *job, struct apm2_call *call);
 extern const struct shape shape_written, shape_applied;
 
+/* Answers with `job->why`. The request has a valid form, so BAD_INPUT becomes BAD_PAYLOAD. */
+void job_fail_call(struct job *job, json_t *more);
+
 #endif

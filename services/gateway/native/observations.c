@@ -149,8 +149,11 @@ const struct operation op_observation_report =
 static void clean_page(struct job *job)
 {
     if ((json_text(job->input, "prefix")[0] != 0) == json_flag(job->input, "all")) {
-        job_refuse(job, APM_ERR_BAD_INPUT,
-                   "give either a prefix that is not empty, or \"all\": true");
+        (void)snprintf(job->why.error, sizeof(job->why.error), "%s",
+                       apm_err_name(APM_ERR_BAD_INPUT));
+        (void)snprintf(job->why.text, sizeof(job->why.text),
+                       "give either a prefix that is not empty, or \"all\": true");
+        job_fail_call(job, NULL);
         return;
     }
     const char *prefix = job_prefix(job);
@@ -270,10 +273,11 @@ static const struct shape shape_late = OBJECT_OF(
              "horizon: it was cut off for too long. removed: it was stamped before a removal."));
 static const struct shape shape_lates = ARRAY_OF(shape_late, 0, 0);
 
+static const struct shape shape_member = {.kind = SHAPE_TEXT, .form = &form_text};
 static const struct shape id_input = OBJECT_OF(NULL, ID_MEMBER, ONLY_KIND, COPIES_MEMBER);
 static const struct shape proof_input = OBJECT_OF(
     NULL, ID_MEMBER, ONLY_KIND,
-    MAY_HAVE("member", shape_text, "Only this member of the set `kind`, as JSON."),
+    MAY_HAVE("member", shape_member, "Only this member of the set `kind`, as JSON."),
     MAY_HAVE("complete", shape_flag, "Also prove that the set or counter has no other entries."));
 static const struct shape list_input =
     OBJECT_OF(NULL, SELECTION_MEMBERS, AFTER_MEMBER, COPIES_MEMBER);

@@ -37,7 +37,7 @@ class Observations(Case):
         for name in "swept/1", "unswept":
             self.one.post("observations/put", id=name, kind="N", value="\x7f" * 9, copies=4)
         for empty in {}, {"prefix": ""}:
-            self.refused(400, "BAD_INPUT", sweeper.post, "observations/cleanup", **empty)
+            self.refused(409, "BAD_PAYLOAD", sweeper.post, "observations/cleanup", **empty)
         young = sweeper.post("observations/cleanup", prefix="swept/", older_than_ms=FOREVER_MS)
         self.assertEqual(young, {"values": [], "listed": 1, "undated": 0})
         removed = sweeper.post("observations/cleanup", all=True)["values"]
