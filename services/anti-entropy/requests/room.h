@@ -8,7 +8,7 @@
 #include "common/pure/observe/claim.h"
 #include "services/anti-entropy/merged/merged.h"
 
-/* Who pays for a report. Under the rules 4 the claim has no accounts, and the key pays. */
+/* The payer of a report. Under rules 4 the claim has no accounts, so the key pays. */
 struct room_payer {
     struct wire_report_payer record;
     struct wire_author_claim claim;
