@@ -4,6 +4,7 @@
 
 #include "common/platform/json/edits_json.h"
 #include "common/platform/json/json_input.h"
+#include "common/pure/base/ssh_key.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
@@ -106,6 +107,10 @@ static bool read_scalar(enum event_kind kind, const json_t *value, void *out)
         *(struct span *)out = string_span(value);
     else if (kind == EVENT_KIND_u64 && json_is_integer(value) && json_integer_value(value) >= 0)
         *(uint64_t *)out = (uint64_t)json_integer_value(value);
+    else if (kind == EVENT_KIND_key && json_is_string(value))
+        return read_hex(value, sizeof(struct key), out) ||
+               ssh_key_read(span_of(json_string_value(value), json_string_length(value)), out) ==
+                   SSH_KEY_OK;
     else
         return event_kind_bytes(kind) > 0 && read_hex(value, event_kind_bytes(kind), out);
     return true;

@@ -3,7 +3,9 @@
 #include "common/pure/event/approval.h"
 #include "common/pure/event/bundle.h"
 #include "common/pure/event/event.h"
+#include "common/pure/event/login.h"
 #include "common/pure/event/rotation.h"
+#include "common/pure/event/joint.h"
 
 enum bundle_verdict bundle_check_limits(const struct bundle_view *bundle,
                                         const struct bundle_limits *limits)
@@ -36,6 +38,22 @@ static bool is_proved(const struct payload_KeyRotated *asked, const struct key *
     rotation_statement(&rotation, statement);
     return sig_check_ed25519(&asked->new_key, span_of(statement, sizeof(statement)),
                              &asked->possession);
+}
+
+static bool has_consented(const struct payload_KeyEnrolled *asked,
+                          const struct wire_bundle_body *body, const struct hash *chain)
+{
+    const struct joint_consent place = {*chain, body->space, asked->member};
+
+    if (asked->login.size > 0)
+        return login_consent_verify(&(struct login_consent){place, body->actor, asked->login},
+                                    &asked->subject, &asked->consent);
+    return joint_consent_verify(&place, &asked->subject, &asked->consent);
+}
+
+static bool has_signature_of_key(enum event_type type)
+{
+    return type == EVENT_KeyRotated || type == EVENT_KeyEnrolled;
 }
 
 static bool has_signers(enum event_type type)
@@ -90,6 +108,9 @@ static enum bundle_verdict check_event(const struct bundle_view *bundle, enum ev
     if (type == EVENT_KeyRotated)
         return is_proved(&payload.KeyRotated, &bundle->body.actor, chain) ? BUNDLE_OK
                                                                           : BUNDLE_BAD_PROOF;
+    if (type == EVENT_KeyEnrolled)
+        return has_consented(&payload.KeyEnrolled, &bundle->body, chain) ? BUNDLE_OK
+                                                                         : BUNDLE_BAD_PROOF;
     if (type == EVENT_EpochChanged)
         return has_caught_up(&payload.EpochChanged, chain) ? BUNDLE_OK : BUNDLE_BAD_PROOF;
     return check_approvals(type, &payload, chain);
@@ -104,7 +125,7 @@ static bool must_be_alone(enum event_type type)
 
 bool event_has_proofs(enum event_type type)
 {
-    return type == EVENT_KeyRotated || must_be_alone(type);
+    return has_signature_of_key(type) || must_be_alone(type);
 }
 
 #define FEW_APPROVALS 5u
@@ -116,7 +137,7 @@ bool bundle_has_many_approvals(const struct bundle_view *bundle)
     struct wire_event event;
     UNCLEARED union event_payload payload;
 
-    if (bundle->events.n != 1 || !blobs_next(&bundle->events, &cursor, &bytes) ||
+    if (!blobs_next(&bundle->events, &cursor, &bytes) ||
         bytes.size <= FEW_APPROVALS * APPROVAL_BYTES)
         return false;
     enum event_type type = type_of(bytes, &event);
@@ -140,11 +161,12 @@ static enum bundle_verdict check_mix(const struct bundle_view *bundle, uint64_t 
     struct wire_event event;
     uint32_t n_rotations = 0;
 
-    while (bundle->events.n > 1 && blobs_next(&bundle->events, &cursor, &bytes)) {
+    for (uint32_t i = 0; bundle->events.n > 1 && blobs_next(&bundle->events, &cursor, &bytes);
+         i++) {
         enum event_type type = type_under(rules, bytes, &event);
-        if (must_be_alone(type))
+        if (must_be_alone(type) && (i > 0 || type != EVENT_RootActsApproved))
             return BUNDLE_NOT_ALONE;
-        if (type == EVENT_KeyRotated && ++n_rotations > BUNDLE_ROTATIONS_MAX)
+        if (has_signature_of_key(type) && ++n_rotations > BUNDLE_ROTATIONS_MAX)
             return BUNDLE_TOO_MANY_ROTATIONS;
     }
     return BUNDLE_OK;

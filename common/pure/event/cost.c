@@ -15,6 +15,8 @@
 #define COST_OF_EXTENDED_REGISTRATION 25000u
 /* Searches the names, and the ancestors of each of a key's capabilities. */
 #define COST_OF_NAMING 30u
+/* Raises the cost of an unknown name to that of a grant. */
+#define COST_OF_ENROLMENT 30u
 /* The slowest payloads consist of small values, and the limit on values ends them at this size. */
 #define CHECKED_BYTES_PER_UNIT 8u
 #define CHECKED_BYTES_MAX (12u * KIB)
@@ -103,7 +105,8 @@ uint32_t cost_surcharge(enum event_type type, struct span payload, uint64_t rule
         event_rules(type) > event_rules(EVENT_ObjectsChanged))
         return COST_OF_STEP +
                (size < CHECKED_BYTES_MAX ? size : CHECKED_BYTES_MAX) / CHECKED_BYTES_PER_UNIT +
-               (rules >= event_rules(EVENT_SchemaDefined) ? cost_of_extension(type, payload) : 0);
+               (rules >= event_rules(EVENT_SchemaDefined) ? cost_of_extension(type, payload) : 0) +
+               (type == EVENT_KeyEnrolled && rules >= event_rules(type) ? COST_OF_ENROLMENT : 0);
     if (type == EVENT_SchemaRegistered)
         return COST_OF_REGISTRATION + size / DEFINITION_BYTES_PER_UNIT;
     return type == EVENT_ObjectsChanged ? COST_OF_EDIT * object_edits_count(payload) : 0;

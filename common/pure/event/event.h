@@ -115,6 +115,8 @@ static inline enum event_type event_right(enum event_type type)
     bool is_waiting =
         type == EVENT_LeaseAwaited || type == EVENT_LeaseClaimed || type == EVENT_LeaseAbandoned;
 
+    if (type == EVENT_KeyEnrolled) /* unless it names its parent */
+        return EVENT_CapabilityGranted;
     if (type == EVENT_SchemaDefined)
         return EVENT_SchemaRegistered;
     if (type == EVENT_ObjectsTransacted)

@@ -2,8 +2,8 @@
  * reader - what an actor signs to read through a connection to a node's client port.
  *
  * Pure. A fixed-layout statement: tag, chain, the connection's own CURVE key. The client makes
- * that key for one connection and keeps its secret, so the signature is good for nobody else,
- * the node included.
+ * that key for one connection, or for one command with ssh-agent, and keeps its secret. So the
+ * signature is good for nobody else, the node included.
  */
 #ifndef APM2_READER_H
 #define APM2_READER_H

@@ -11,8 +11,16 @@
 #ifndef APM2_NOTICE_H
 #define APM2_NOTICE_H
 
+#include "common/pure/base/ids.h"
+
 #define NOTICE_PROPOSED "GovernanceProposal"
 #define NOTICE_WITHDRAWN "GovernanceWithdrawal"
 #define PROPOSAL_VERSION 1
+
+static inline bool notice_is_kind(struct span kind)
+{
+    return span_eq(kind, span_of(NOTICE_PROPOSED, sizeof(NOTICE_PROPOSED) - 1)) ||
+           span_eq(kind, span_of(NOTICE_WITHDRAWN, sizeof(NOTICE_WITHDRAWN) - 1));
+}
 
 #endif

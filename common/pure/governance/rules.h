@@ -72,6 +72,28 @@
  */
 #define RULES_ORIGINS 5u
 
+/* From these rules on a namespace can be joint (authority/member.h, root_acts.h). */
+#define RULES_JOINT 5u
+/* From these rules on a policy may ask groups of approvers, and a vote follows its approver's own
+ * rotations (authority/seat.h). */
+#define RULES_APPROVER_GROUPS 5u
+#define RULES_LASTING_SEATS 5u
+/* From these rules on the ledger names the party of each lease, and every node can tell it in a
+ * stream (stream/stream_party.h). */
+#define RULES_PARTIES 5u
+/* From these rules on a capability can be a login (authority/login.h). */
+#define RULES_LOGINS 5u
+
+/* From these rules on one assignment sets the room (room.h), genesis may set the limits of objects,
+ * and an event can use all the room that its own deletes free (authority/object_write.c). */
+#define RULES_ROOM 5u
+/* From these rules on T0 can raise all revisions to a number of its choice (authority/token.h). */
+#define RULES_CHOSEN_REVISIONS 5u
+/* From these rules on a `oneOf` without a required tag can be widened (schema/union_cover.c), and a
+ * retirement takes none of a namespace's room for types (authority/type.h). */
+#define RULES_UNTAGGED_UNIONS 5u
+#define RULES_FREE_RETIREMENT 5u
+
 extern const uint64_t rules_known;
 
 #endif
