@@ -5,6 +5,8 @@
 /* Each peer is measured every two seconds. One that has been silent for this long may have been
  * set since. */
 #define REPORT_LIFE_MS 30000u
+/* A validator that has started with a wrong clock takes its peers' time within this time. */
+#define SETTLING_MS 10000u
 /* Until every validator that works has executed a rewind, and has been measured again. */
 #define REWINDING_MS 30000u
 /* No honest clock is here, and no arithmetic overflows below it. */
@@ -42,13 +44,31 @@ void steady_clock_start(struct steady_clock *clock, struct clock_reading now)
 
 /* ---- the peers ---- */
 
+/* CLOCK 3: these peers may have gone back to the common time since they were measured. */
+static void forget_unsettled(struct steady_clock *clock, uint64_t now_ms)
+{
+    for (uint32_t i = 0; i < clock->n_validators; i++)
+        if (now_ms < clock->peers[i].unsettled_until_ms)
+            clock->peers[i].is_known = false;
+}
+
 void steady_clock_hear(struct steady_clock *clock, uint32_t peer, const struct clock_report *report)
 {
+    struct peer_clock *theirs = &clock->peers[peer];
+
     if (report->own_ms > REPORT_MAX_MS || report->wall_ms > REPORT_MAX_MS)
         return;
-    clock->peers[peer] =
-        (struct peer_clock){true, report->boot_ms, lead_of(report->own_ms, report->boot_ms),
-                            lead_of(report->wall_ms, report->boot_ms)};
+    const int64_t lead_ms = lead_of(report->own_ms, report->boot_ms);
+    if (agree(lead_ms, clock->own_lead_ms)) {
+        theirs->unsettled_until_ms = 0;
+    } else if (theirs->heard_ms != 0 && !agree(lead_ms, theirs->own_lead_ms)) {
+        forget_unsettled(clock, report->boot_ms);
+        theirs->unsettled_until_ms = report->boot_ms + SETTLING_MS;
+    }
+    theirs->is_known = true;
+    theirs->heard_ms = report->boot_ms;
+    theirs->own_lead_ms = lead_ms;
+    theirs->wall_lead_ms = lead_of(report->wall_ms, report->boot_ms);
 }
 
 void steady_clock_renumber(struct steady_clock *clock, const uint32_t was[VALIDATORS_MAX])

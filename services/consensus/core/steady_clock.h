@@ -41,6 +41,7 @@ struct steady_clock {
         bool is_known;
         uint64_t heard_ms;
         int64_t own_lead_ms, wall_lead_ms;
+        uint64_t unsettled_until_ms; /* set when its own time jumps away from ours */
     } peers[VALIDATORS_MAX];
 };
 

@@ -105,13 +105,14 @@ START_TEST(a_step_that_is_taken_back_leaves_no_trace)
 END_TEST
 
 /* As after a pause of the virtual machine that its boot clock has missed. */
-START_TEST(a_step_to_the_time_of_half_the_validators_counts_at_once)
+START_TEST(a_step_to_the_time_of_half_the_validators_needs_no_wait)
 {
     run_at(0);
     ck_assert_int_eq(read_after(1, HOUR_MS), 0);
     hear(1, HOUR_MS, HOUR_MS);
     ck_assert_int_eq(read_after(1, HOUR_MS), 0);
     hear(2, HOUR_MS, HOUR_MS);
+    hear(1, HOUR_MS, HOUR_MS);
     ck_assert_int_eq(read_after(1, HOUR_MS), HOUR_MS);
 }
 END_TEST
@@ -272,12 +273,40 @@ START_TEST(a_time_is_confirmed_once_a_quorum_has_reached_it)
 }
 END_TEST
 
+START_TEST(restarts_between_two_measurements_do_not_confirm_a_step)
+{
+    const int64_t wall_ms = _i == 0 ? HOUR_MS : -HOUR_MS;
+
+    run_at(0);
+    ck_assert_int_eq(read_after(1, wall_ms), 0);
+    /* Each peer tells its wall clock once, and has the true time before the next one starts. */
+    for (uint32_t peer = 1; peer < 4; peer++) {
+        hear(peer, wall_ms, wall_ms);
+        ck_assert_int_eq(read_after(600, wall_ms), 0);
+        ck_assert_int_eq(steady_clock_step_ms(&steady), wall_ms);
+    }
+}
+END_TEST
+
+START_TEST(a_liar_whose_time_keeps_jumping_does_not_silence_the_others)
+{
+    run_at(0);
+    for (int64_t round = 0; round < 7; round++) {
+        boot_ms += 2000;
+        hear(1, HOUR_MS, HOUR_MS);
+        hear(2, HOUR_MS, HOUR_MS);
+        hear(3, (round + 2) * HOUR_MS, 0);
+    }
+    ck_assert_int_eq(read_after(1, HOUR_MS), HOUR_MS);
+}
+END_TEST
+
 UNIT_MAIN("steady_clock", NULL, NULL, {
     tcase_add_test(tc, a_time_is_confirmed_once_a_quorum_has_reached_it);
     tcase_add_test(tc, small_steps_count_at_once);
     tcase_add_loop_test(tc, a_step_of_all_clocks_counts_after_a_wait, 0, N_ELEMENTS(steps));
     tcase_add_test(tc, a_step_that_is_taken_back_leaves_no_trace);
-    tcase_add_test(tc, a_step_to_the_time_of_half_the_validators_counts_at_once);
+    tcase_add_test(tc, a_step_to_the_time_of_half_the_validators_needs_no_wait);
     tcase_add_test(tc, two_witnesses_are_too_few_among_seven);
     tcase_add_test(tc, the_operator_ends_the_wait);
     tcase_add_loop_test(tc, a_node_that_starts_with_a_wrong_clock_takes_the_time_of_its_peers, 0,
@@ -290,4 +319,6 @@ UNIT_MAIN("steady_clock", NULL, NULL, {
     tcase_add_loop_test(tc, one_wrong_clock_does_not_move_the_agreed_time, 0,
                         N_ELEMENTS(agreements));
     tcase_add_test(tc, the_agreed_time_is_the_own_before_the_validators_are_known);
+    tcase_add_loop_test(tc, restarts_between_two_measurements_do_not_confirm_a_step, 0, 2);
+    tcase_add_test(tc, a_liar_whose_time_keeps_jumping_does_not_silence_the_others);
 })
