@@ -6,6 +6,7 @@
 #include "common/platform/governance/board.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/event/joint.h"
 
 static const void *field_at(const struct proposal *proposal, size_t offset)
 {
@@ -90,12 +91,20 @@ static bool is_parameter_over(const struct board *board, const struct proposal *
 
 /* ---- namespaces ---- */
 
+void change_owner_text(const struct key *owner, char out[2 * sizeof(struct key) + 1])
+{
+    if (key_eq(owner, &joint_root_key))
+        memcpy(out, JOINT_ROOT_TEXT, sizeof(JOINT_ROOT_TEXT));
+    else
+        hex_encode(owner->b, sizeof(owner->b), out);
+}
+
 static void describe_namespace(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES])
 {
     const struct payload_NamespaceCreated *asked = &proposal->payload.NamespaceCreated;
     char owner[2 * sizeof(asked->owner) + 1];
 
-    hex_encode(asked->owner.b, sizeof(asked->owner), owner);
+    change_owner_text(&asked->owner, owner);
     (void)snprintf(out, CHANGE_TEXT_BYTES, "create namespace %.*s, in which %s may do all",
                    (int)asked->name.size, asked->name.data, owner);
 }
@@ -110,7 +119,7 @@ static void describe_root(const struct proposal *proposal, char out[CHANGE_TEXT_
     const struct payload_NamespaceRootReplaced *asked = &proposal->payload.NamespaceRootReplaced;
     char owner[2 * sizeof(asked->owner) + 1];
 
-    hex_encode(asked->owner.b, sizeof(asked->owner), owner);
+    change_owner_text(&asked->owner, owner);
     (void)snprintf(out, CHANGE_TEXT_BYTES,
                    "give the root \"%.*s\" of namespace %.*s to %s; %s all capabilities below it; "
                    "%s",
@@ -123,6 +132,23 @@ static void describe_root(const struct proposal *proposal, char out[CHANGE_TEXT_
 static bool is_root_over(const struct board *board, const struct proposal *proposal)
 {
     const struct payload_NamespaceRootReplaced *asked = &proposal->payload.NamespaceRootReplaced;
+
+    return asked->number <= board_root_changes(board, asked->name);
+}
+
+static void describe_acts(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES])
+{
+    const struct payload_RootActsApproved *asked = &proposal->payload.RootActsApproved;
+
+    (void)snprintf(out, CHANGE_TEXT_BYTES,
+                   "make change %llu of the joint namespace %.*s, with %u act%s",
+                   (unsigned long long)asked->number, (int)asked->name.size, asked->name.data,
+                   proposal->acts.n, proposal->acts.n == 1 ? "" : "s");
+}
+
+static bool are_acts_over(const struct board *board, const struct proposal *proposal)
+{
+    const struct payload_RootActsApproved *asked = &proposal->payload.RootActsApproved;
 
     return asked->number <= board_root_changes(board, asked->name);
 }
@@ -157,6 +183,7 @@ static const struct change_kind kinds[] = {
     [EVENT_ParameterChanged] = {.describe = describe_parameter, .is_over = is_parameter_over},
     [EVENT_NamespaceCreated] = {.describe = describe_namespace, .is_over = is_namespace_over},
     [EVENT_NamespaceRootReplaced] = {.describe = describe_root, .is_over = is_root_over},
+    [EVENT_RootActsApproved] = {.describe = describe_acts, .is_over = are_acts_over},
 };
 
 const struct change_kind *change_kind_of(const struct proposal *proposal)

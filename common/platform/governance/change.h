@@ -37,6 +37,8 @@ const struct span *change_card(const struct proposal *proposal);
 
 /* "add validator n5 at 10.0.0.5, key ..." */
 void change_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES]);
+/* A root's key in hex, or "t0" for a joint root. */
+void change_owner_text(const struct key *owner, char out[2 * sizeof(struct key) + 1]);
 /* "2 of 3 T0 keys, or 1 of 3 validators" */
 void support_text(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES]);
 

@@ -5,6 +5,7 @@
 #include "common/platform/governance/change.h"
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/json/json_field.h"
+#include "common/platform/keys/ssh_agent.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/parameter.h"
@@ -84,6 +85,8 @@ enum apm_err proposal_new(json_t *event, const struct hash *chain, const struct 
 
 void proposal_destroy(struct proposal **proposal)
 {
+    if (*proposal != NULL)
+        acts_release(&(*proposal)->acts);
     free(*proposal);
     *proposal = NULL;
 }
@@ -163,7 +166,12 @@ static json_t *event_json(const struct proposal *proposal)
 enum apm_err proposal_again(const struct proposal *proposal, const struct electors *electors,
                             struct proposal **ret_proposal, struct error_detail *ret_detail)
 {
-    return proposal_new(event_json(proposal), &proposal->chain, electors, ret_proposal, ret_detail);
+    const enum apm_err err =
+        proposal_new(event_json(proposal), &proposal->chain, electors, ret_proposal, ret_detail);
+
+    if (err == APM_OK)
+        (*ret_proposal)->acts = acts_copy(&proposal->acts);
+    return err;
 }
 
 json_t *proposal_to_json(const struct proposal *proposal)
@@ -180,6 +188,8 @@ json_t *proposal_to_json(const struct proposal *proposal)
     set_new(json, "id", json_of_hex(proposal->content.b, sizeof(struct hash)));
     set_new(json, "chain_id", json_of_hex(proposal->chain.b, sizeof(struct hash)));
     set_new(json, "event", event_json(proposal));
+    if (proposal->acts.n > 0)
+        set_new(json, "acts", acts_to_json(&proposal->acts));
     set_new(json, "electors", electors_json(&proposal->electors));
     set_new(json, "approvals", approvals);
     return json;
@@ -212,6 +222,7 @@ enum apm_err proposal_from_json(const json_t *json, struct proposal **ret_propos
     if (!json_field_u64(json, "version", PROPOSAL_VERSION, &version) ||
         !json_field_hex(json, "chain_id", sizeof(chain), chain.b) ||
         !json_field_hex(json, "id", sizeof(id), id.b) ||
+        !json_is_object(json_object_get(json, "event")) ||
         !read_electors(json_object_get(json, "electors"), &electors))
         return explain(ret_detail, APM_ERR_BAD_INPUT,
                        "not a proposal, as `apm2 governance show ID --output FILE` writes it");
@@ -222,6 +233,9 @@ enum apm_err proposal_from_json(const json_t *json, struct proposal **ret_propos
     if (!hash_eq(&proposal->content, &id))
         err = explain(ret_detail, APM_ERR_BAD_INPUT,
                       "the proposal was changed after it was made: get it again");
+    if (err == APM_OK && proposal->event.type == EVENT_RootActsApproved)
+        err = acts_from_json(json_object_get(json, "acts"),
+                             &proposal->payload.RootActsApproved.acts, &proposal->acts, ret_detail);
     if (err == APM_OK)
         err = read_approvals(json_object_get(json, "approvals"), proposal, ret_detail);
     if (err == APM_OK)
@@ -334,9 +348,9 @@ enum apm_err proposal_sign(struct proposal *proposal, const struct sign_pair *pa
     if (err != APM_OK)
         return err;
     approval_statement(&proposal->chain, &proposal->content, statement);
-    (void)crypto_sign_detached(approval.signature.b, NULL, statement, sizeof(statement),
-                               pair->secret);
-    return proposal_add(proposal, &approval, ret_detail);
+    err = sign_pair_sign(pair, span_of(statement, sizeof(statement)), &approval.signature,
+                         ret_detail);
+    return err == APM_OK ? proposal_add(proposal, &approval, ret_detail) : err;
 }
 
 void proposal_merge(struct proposal *proposal, const struct proposal *copy)

@@ -9,12 +9,13 @@
 #ifndef APM2_PROPOSAL_H
 #define APM2_PROPOSAL_H
 
+#include "common/platform/governance/acts.h"
 #include "common/platform/json/event_json.h"
 #include "common/platform/keys/card.h"
 #include "common/platform/keys/keyfile.h"
 #include "common/pure/governance/electorate.h"
 
-#define PROPOSAL_FILE_BYTES_MAX (128u * KIB)
+#define PROPOSAL_FILE_BYTES_MAX (5u * MIB) /* a whole bundle in hex, saved as UTF-16 */
 
 struct electors {
     struct t0_set t0;
@@ -32,6 +33,7 @@ struct proposal {
     struct hash content;         /* its id */
     struct event_draft event;    /* without approvals */
     union event_payload payload; /* borrows from `event`: a proposal is never copied */
+    struct acts acts;            /* those that a RootActsApproved names; otherwise empty */
     uint64_t expires_at_ms;
     struct electors electors;
     struct t0_set next;         /* T0 keys that it names, and that have to approve it, too; n = 0 */

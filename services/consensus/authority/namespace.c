@@ -4,6 +4,7 @@
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/validator_plan.h"
+#include "services/consensus/authority/member.h"
 
 #define ROOT_ID "root"
 
@@ -45,6 +46,7 @@ enum outcome namespace_create(const struct act *act)
         return OUTCOME_STATE_FULL;
     }
     share_divide(authority);
+    member_index_spaces(authority);
     validators_keep(authority->validators);
     return OUTCOME_APPLIED;
 }

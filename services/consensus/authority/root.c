@@ -9,6 +9,7 @@
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator_plan.h"
+#include "services/consensus/authority/member.h"
 
 #define ROOT_CHANGE_TAG "apm2/root-change/1"
 
@@ -83,6 +84,7 @@ enum outcome namespace_replace_root(const struct act *act)
     root->granter = asked->owner;
     capability_give(authority, slot, owner);
     share_divide(authority);
+    member_index_spaces(authority);
     authority->n_root_changes[act->space]++;
     put(authority, root);
     validators_keep(authority->validators);

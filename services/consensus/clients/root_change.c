@@ -1,5 +1,12 @@
-/* An approved change of a namespace's root may have no actor to submit it. The operator hands it to
- * this node over the local socket, and the validator's key signs the bundle. */
+/* An approved change of a namespace's root, or the acts of a joint root, may have no actor to
+ * submit them. The operator hands them to this node over the local socket, and the validator's key
+ * signs the bundle.
+ *
+ * A NamespaceRootReplaced comes as its `payload`. Acts may be too large for one query, so they come
+ * as pieces of `events` with an `offset` and the whole `size`: a msgpack bin for each event record,
+ * beginning with the RootActsApproved. */
+#include "common/platform/json/json_field.h"
+#include "services/consensus/authority/permit.h"
 #include "services/consensus/clients/clients.h"
 
 #include <sodium.h>
@@ -12,52 +19,78 @@
 #include "services/consensus/query/query.h"
 
 #define EXPIRY_HEIGHTS 1000u
-#define BUNDLE_ROOM (EVENT_ENCODED_MAX + KIB)
+#define BUNDLE_ROOM (BUNDLE_BYTES_MAX + 8u * KIB)
 
 struct root_change {
-    uint8_t payload[EVENT_ENCODED_MAX]; /* the draft borrows the namespace's name from it */
+    bool is_signing; /* otherwise it waits for further pieces */
+    size_t n_received;
+    uint8_t received[BUNDLE_BYTES_MAX]; /* the draft borrows from it */
     uint8_t event[EVENT_ENCODED_MAX];
-    struct span events[1];
+    struct span events[BUNDLE_EVENTS_MAX];
     struct bundle_draft draft;
     uint8_t bundle[BUNDLE_ROOM];
 };
 
-static bool read_payload(struct query_args *args, struct root_change *change,
-                         union event_payload *ret_payload)
+static bool receive(struct query_args *args, const char *name, struct root_change *change)
 {
-    const json_t *json = query_json(args);
-    const char *hex = json_string_value(json_object_get(json, "payload"));
-    size_t size = hex != NULL ? strlen(hex) / 2 : 0;
-    bool is_read =
-        size > 0 && size <= sizeof(change->payload) && hex_decode(hex, size, change->payload);
+    const char *hex = json_text(query_json(args), name);
+    const uint64_t offset = query_u64(args, "offset", 0), size = strlen(hex) / 2;
 
-    return is_read && event_payload_decode(EVENT_NamespaceRootReplaced,
-                                           span_of(change->payload, size), ret_payload)
-                              .verdict == PAYLOAD_OK;
+    if (size == 0 || offset > change->n_received || size > sizeof(change->received) - offset ||
+        !hex_decode(hex, size, change->received + offset))
+        return false;
+    change->n_received = offset + size;
+    return true;
 }
 
-static void make_draft(const struct clients *clients, const union event_payload *payload,
-                       struct root_change *change)
+static bool read_new_root(const struct authority *authority, struct root_change *change)
 {
-    const struct authority *authority = replica_authority(clients->replica);
     const struct event_head head = {EVENT_NamespaceRootReplaced,
                                     authority_schema_of(authority, EVENT_NamespaceRootReplaced),
                                     clock_wall_ms(), 0};
-    uint64_t heights = authority_count(authority).limits.expiry_heights_max;
-    size_t size = event_encode(&head, payload, change->event, sizeof(change->event));
+    union event_payload payload;
 
+    if (event_payload_decode(head.type, span_of(change->received, change->n_received), &payload)
+            .verdict != PAYLOAD_OK)
+        return false;
+    const size_t size = event_encode(&head, &payload, change->event, sizeof(change->event));
     MUST(size > 0);
     change->events[0] = span_of(change->event, size);
-    change->draft = (struct bundle_draft){
-        .chain = clients->roster->genesis->chain,
-        .space = payload->NamespaceRootReplaced.name,
-        .actor = clients->roster->card.key,
-        .expiry_height = clients->driver->view.committed.height +
-                         (heights < EXPIRY_HEIGHTS ? heights : EXPIRY_HEIGHTS),
-        .events = change->events,
-        .n_events = 1,
-    };
-    randombytes_buf(&change->draft.nonce, sizeof(change->draft.nonce));
+    change->draft =
+        (struct bundle_draft){.space = payload.NamespaceRootReplaced.name, .n_events = 1};
+    return true;
+}
+
+static bool read_acts(struct root_change *change)
+{
+    struct reader reader = reader_of(span_of(change->received, change->n_received));
+    union event_payload payload;
+    struct wire_event first;
+    uint32_t n = 0;
+
+    while (reader.verdict == WIRE_OK && !reader_is_done(&reader) && n < BUNDLE_EVENTS_MAX)
+        change->events[n++] = reader_bin(&reader, EVENT_BYTES_MAX);
+    if (reader.verdict != WIRE_OK ||
+        wire_decode_as(WIRE_event, change->events[0], &first) != WIRE_OK ||
+        event_type_of(first.type) != EVENT_RootActsApproved ||
+        event_payload_decode(EVENT_RootActsApproved, first.payload, &payload).verdict != PAYLOAD_OK)
+        return false;
+    change->draft = (struct bundle_draft){.space = payload.RootActsApproved.name, .n_events = n};
+    return true;
+}
+
+static void complete_draft(const struct clients *clients, struct root_change *change)
+{
+    const uint64_t heights =
+        authority_count(replica_authority(clients->replica)).limits.expiry_heights_max;
+    struct bundle_draft *draft = &change->draft;
+
+    draft->chain = clients->roster->genesis->chain;
+    draft->actor = clients->roster->card.key;
+    draft->expiry_height = clients->driver->view.committed.height +
+                           (heights < EXPIRY_HEIGHTS ? heights : EXPIRY_HEIGHTS);
+    draft->events = change->events;
+    randombytes_buf(&draft->nonce, sizeof(draft->nonce));
 }
 
 static enum bundle_verdict assemble(struct root_change *change, const struct sig *signature,
@@ -65,8 +98,26 @@ static enum bundle_verdict assemble(struct root_change *change, const struct sig
 {
     size_t size = bundle_assemble(&change->draft, signature, change->bundle, BUNDLE_ROOM);
 
-    MUST(size > 0);
+    if (size == 0)
+        return BUNDLE_TOO_LARGE;
     return bundle_parse(span_of(change->bundle, size), &change->draft.chain, ret_bundle);
+}
+
+static enum outcome predict(const struct clients *clients, const struct bundle_view *bundle)
+{
+    const struct authority *authority = replica_authority(clients->replica);
+    const uint64_t height = clients->driver->view.committed.height + 1;
+    const uint64_t time_ms = driver_next_block_ms(clients->driver);
+    struct members next = {.n = 0};
+    struct permit permit;
+
+    if (bundle_first_type(bundle) != EVENT_RootActsApproved)
+        return authority_judge_change(authority, bundle, height, time_ms, &next);
+    if (!authority_is_joint(authority, bundle->body.space))
+        return OUTCOME_NOT_JOINT;
+    authority_permit(authority, bundle, time_ms, &permit);
+    return permit.verdict != PERMIT_ORDER ? (enum outcome)permit.codes[0]
+                                          : authority_admit(authority, bundle, height).code;
 }
 
 /* The signer is asked only for a change that would be applied. */
@@ -75,7 +126,6 @@ static enum apm_err judge(const struct clients *clients, struct root_change *cha
 {
     const struct bundle_limits limits = genesis_bundle_limits(clients->roster->genesis);
     struct bundle_view bundle;
-    struct members next = {.n = 0};
     enum bundle_verdict verdict = assemble(change, &(struct sig){{0}}, &bundle);
 
     if (verdict == BUNDLE_OK)
@@ -84,9 +134,7 @@ static enum apm_err judge(const struct clients *clients, struct root_change *cha
         verdict = bundle_check_proofs(&bundle, &change->draft.chain);
     if (verdict != BUNDLE_OK)
         return explain(ret_detail, APM_ERR_BAD_INPUT, "%s", bundle_verdict_text(verdict));
-    const enum outcome code = authority_judge_change(replica_authority(clients->replica), &bundle,
-                                                     clients->driver->view.committed.height + 1,
-                                                     driver_next_block_ms(clients->driver), &next);
+    const enum outcome code = predict(clients, &bundle);
     if (code != OUTCOME_APPLIED)
         return explain(ret_detail, APM_ERR_REJECTED, "%s: %s", outcome_name((uint8_t)code),
                        outcome_text((uint8_t)code));
@@ -140,20 +188,29 @@ static enum apm_err ask_signer(struct clients *clients, uint64_t ticket, struct 
     struct statement statement = {
         .size = BUNDLE_STATEMENT_BYTES, .context = clients, .ticket = ticket, .done = on_signed};
     struct root_change *change = clients->root_change;
-    union event_payload payload;
+    const bool has_acts = query_has(args, "events");
 
     if (clients->driver->phase != NODE_RUNNING)
         return explain(ret_detail, APM_ERR_BUSY, "the node is starting or stopping");
     if (clients->roster->self >= clients->roster->members->n)
         return explain(ret_detail, APM_ERR_REJECTED, "this node is no validator: ask another");
-    if (!read_payload(args, change, &payload))
-        return explain(ret_detail, APM_ERR_BAD_INPUT,
-                       "payload: that of a NamespaceRootReplaced in hex expected");
-    make_draft(clients, &payload, change);
+    const bool is_received = receive(args, has_acts ? "events" : "payload", change);
+    if (is_received && change->n_received < query_u64(args, "size", 0)) {
+        answer(clients, ticket, APM_OK, "");
+        return APM_OK;
+    }
+    if (!is_received || !(has_acts ? read_acts(change)
+                                   : read_new_root(replica_authority(clients->replica), change)))
+        return explain(
+            ret_detail, APM_ERR_BAD_INPUT, "%s",
+            has_acts ? "events: the pieces are malformed, or another submission came in between"
+                     : "payload: that of a NamespaceRootReplaced in hex expected");
+    complete_draft(clients, change);
     enum apm_err err = judge(clients, change, ret_detail);
     if (err != APM_OK)
         return err;
     bundle_statement(&change->draft, statement.bytes);
+    change->is_signing = true;
     if (!statements_ask(clients->statements, &statement))
         return explain(ret_detail, APM_ERR_BUSY, "the signer has no time now");
     return APM_OK;
@@ -163,11 +220,12 @@ void root_change_begin(struct clients *clients, uint64_t ticket, struct query_ar
 {
     struct error_detail detail = {""};
 
-    if (clients->root_change != NULL) {
+    if (clients->root_change != NULL && clients->root_change->is_signing) {
         answer(clients, ticket, APM_ERR_BUSY, "another change of a root is being signed");
         return;
     }
-    clients->root_change = mem_new(1, sizeof(*clients->root_change));
+    if (clients->root_change == NULL)
+        clients->root_change = mem_new(1, sizeof(*clients->root_change));
     enum apm_err err = ask_signer(clients, ticket, args, &detail);
     if (err != APM_OK)
         finish(clients, ticket, err, detail.text);

@@ -1,0 +1,230 @@
+#include "services/cli/governance/acts_submit.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/outcome.h"
+#include "services/cli/cluster/ask.h"
+#include "services/cli/governance/acts_text.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+#include "services/cli/submit/submit_input.h"
+#include "services/cli/submit/submit_session.h"
+
+#define OUTCOME_TIMEOUT_MS 30000u
+#define PAUSE_NS 50000000L
+/* In hex, a piece has to fit the arguments of one query. */
+#define PIECE_BYTES (24u * KIB)
+#define PLAN_AGAIN "`apm2 namespace plan FILE` shows what is left to do"
+
+struct outcomes {
+    struct hash_text bundle;
+    uint64_t height;
+    uint8_t codes[BUNDLE_EVENTS_MAX]; /* the approval's, and then those of the acts */
+};
+
+enum apm_err acts_refuse(const struct proposal *proposal, uint8_t code,
+                         struct command_error *ret_error)
+{
+    const struct payload_RootActsApproved *asked = &proposal->payload.RootActsApproved;
+
+    (void)command_fail(
+        ret_error, APM_ERR_REJECTED,
+        "%s: change %llu of namespace %.*s: %s; nothing was changed now", outcome_name(code),
+        (unsigned long long)asked->number, (int)asked->name.size, asked->name.data,
+        code == OUTCOME_ROOT_CHANGED ? "this proposal was applied before, or another one came first"
+                                     : outcome_text(code));
+    command_hint(ret_error, PLAN_AGAIN);
+    return APM_ERR_REJECTED;
+}
+
+/* A member may have revoked its own capability first, which serves the same purpose. */
+static bool had_ended(enum event_type type, uint8_t code)
+{
+    return type == EVENT_CapabilityRevoked &&
+           (code == OUTCOME_CAPABILITY_REVOKED || code == OUTCOME_CAPABILITY_EXPIRED);
+}
+
+static int report(const struct invocation *invocation, const struct proposal *proposal,
+                  const struct outcomes *outcomes)
+{
+    struct command_error error = {0};
+    uint32_t n_failed = 0;
+
+    if (outcomes->codes[0] != OUTCOME_APPLIED) {
+        (void)acts_refuse(proposal, outcomes->codes[0], &error);
+        return say_error(invocation, &error);
+    }
+    json_t *rows = acts_describe(&proposal->acts);
+    for (uint32_t i = 0; i < proposal->acts.n; i++) {
+        const uint8_t code = outcomes->codes[i + 1];
+        const bool is_moot = had_ended(acts_at(&proposal->acts, i).type, code);
+        const char *text = json_text(json_array_get(rows, i), "text");
+        (void)json_object_set_new(json_array_get(rows, i), "outcome",
+                                  json_string(outcome_name(code)));
+        if (!say_is_json(invocation))
+            (void)printf("%3u. %s: %.*s\n", i + 1,
+                         is_moot ? "had ended before" : outcome_name(code),
+                         (int)strcspn(text, "\n"), text);
+        if (code != OUTCOME_APPLIED && !is_moot)
+            (void)command_fail(
+                &error, APM_ERR_REJECTED,
+                "%u of %u acts were rejected, and the others are in force; act %u: %s", ++n_failed,
+                proposal->acts.n, i + 1, outcome_text(code));
+    }
+    json_t *json = json_pack("{s:s, s:s, s:s, s:I, s:o}", "type", "RootActsApproved", "outcome",
+                             "APPLIED", "bundle", outcomes->bundle.text, "height",
+                             (json_int_t)outcomes->height, "changes", rows);
+    if (say_is_json(invocation))
+        output_json(json);
+    else
+        (void)printf("in force from height %llu, bundle %s\n", (unsigned long long)outcomes->height,
+                     outcomes->bundle.text);
+    json_decref(json);
+    (void)fflush(stdout);
+    command_hint(&error, PLAN_AGAIN);
+    return say_error(invocation, &error);
+}
+
+/* All events of the bundle. */
+static struct acts events_of(const struct proposal *proposal)
+{
+    union event_payload approval = proposal->payload;
+    struct acts events = {0};
+
+    approval.RootActsApproved.approvals = approvals_bytes(&proposal->approvals);
+    acts_add(&events, EVENT_RootActsApproved, &approval);
+    for (uint32_t i = 0; i < proposal->acts.n; i++) {
+        const struct root_act act = acts_at(&proposal->acts, i);
+        acts_add(&events, act.type, &act.payload);
+    }
+    return events;
+}
+
+/* ---- under an actor's key ---- */
+
+static int submit_as_actor(const struct invocation *invocation, const struct proposal *proposal,
+                           const struct acts *events)
+{
+    struct command_error error = {0};
+    struct submit_session session;
+    char space[ID_BYTES_MAX + 1];
+    int code;
+
+    if (submit_session_open(invocation, &session, &error) != APM_OK) {
+        if (session.cluster.actor_key[0] == 0)
+            command_hint(&error, ACTS_NO_ACTOR_HINT);
+        return say_error(invocation, &error);
+    }
+    struct batch *batch = mem_new(1, sizeof(*batch));
+    struct batches batches = {batch, 1};
+    MUST(span_to_text(proposal->payload.RootActsApproved.name, space, sizeof(space)));
+    *batch =
+        (struct batch){.events = mem_new(events->n, sizeof(*batch->events)), .n_events = events->n};
+    for (uint32_t i = 0; i < events->n; i++)
+        batch->events[i].event =
+            apm2_event_of_record(space, events->events[i].data, events->events[i].size);
+    if (submitter_run(&session.plan, &batches, &(struct submit_totals){0}, &error) != APM_OK) {
+        if (error.err == APM_ERR_DENIED)
+            command_hint(&error, ACTS_NO_ACTOR_HINT);
+        code = say_error(invocation, &error);
+    } else if (batch->state != BATCH_FINAL) {
+        code = submit_report_event(invocation, "RootActsApproved", &session, batch);
+    } else {
+        struct outcomes outcomes = {.height = batch->height};
+        hex_encode(batch->bundle->id, APM2_HASH_BYTES, outcomes.bundle.text);
+        memcpy(outcomes.codes, batch->codes, events->n);
+        code = report(invocation, proposal, &outcomes);
+    }
+    submit_session_close(&session);
+    batches_release(&batches);
+    return code;
+}
+
+/* ---- under the validator's key ---- */
+
+static enum apm_err send_pieces(const struct invocation *invocation, struct span bytes,
+                                struct hash_text *ret_bundle, struct command_error *error)
+{
+    char hex[2 * PIECE_BYTES + 1];
+    enum apm_err err = APM_OK;
+    uint32_t node = 0;
+
+    for (size_t at = 0; at < bytes.size && err == APM_OK; at += PIECE_BYTES) {
+        hex_encode(bytes.data + at, bytes.size - at < PIECE_BYTES ? bytes.size - at : PIECE_BYTES,
+                   hex);
+        json_t *args = json_pack("{s:s, s:I, s:I}", "events", hex, "offset", (json_int_t)at, "size",
+                                 (json_int_t)bytes.size);
+        json_t *body = NULL;
+        err = ask_page(invocation, &(struct request){NULL, "replace_root", args}, &node, &body,
+                       error);
+        (void)json_field_text(body, "bundle", ret_bundle->text, sizeof(ret_bundle->text));
+        json_decref(args);
+        json_decref(body);
+    }
+    return err;
+}
+
+static bool look_up(const struct invocation *invocation, uint32_t n_events,
+                    struct outcomes *outcomes)
+{
+    json_t *args = json_pack("{s:s}", "bundle", outcomes->bundle.text), *body = NULL;
+    bool is_known = ask(invocation, "event_get", args, &body, &(struct command_error){0}) == APM_OK;
+
+    for (uint32_t i = 0; is_known && i < n_events; i++) {
+        const json_t *event = json_array_get(json_object_get(body, "events"), i);
+        is_known = outcome_named(log_text(json_text(event, "outcome")), &outcomes->codes[i]);
+    }
+    outcomes->height = json_u64(body, "height");
+    json_decref(args);
+    json_decref(body);
+    return is_known;
+}
+
+static int submit_as_validator(const struct invocation *invocation, const struct proposal *proposal,
+                               const struct acts *events)
+{
+    struct writer writer = writer_of(mem_new(PROPOSAL_FILE_BYTES_MAX, 1), PROPOSAL_FILE_BYTES_MAX);
+    struct command_error error = {0};
+    struct outcomes outcomes = {.height = 0};
+    uint64_t timeout_ms = 0;
+
+    for (uint32_t i = 0; i < events->n; i++)
+        writer_bin(&writer, events->events[i]);
+    enum apm_err err = parse_timeout(invocation, OUTCOME_TIMEOUT_MS, &timeout_ms, &error);
+    if (err == APM_OK)
+        err = send_pieces(invocation, span_of(writer.out, writer.size), &outcomes.bundle, &error);
+    free(writer.out);
+    const uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
+    while (err == APM_OK && !look_up(invocation, events->n, &outcomes)) {
+        (void)nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+        if (clock_mono_ms() <= deadline_ms)
+            continue;
+        err = command_fail(&error, APM_ERR_UNDECIDED,
+                           "no outcome in time: the acts may still take effect, and it is safe to "
+                           "submit them again");
+        command_hint(&error, "apm2 event get %s", outcomes.bundle.text);
+    }
+    return err == APM_OK ? report(invocation, proposal, &outcomes) : say_error(invocation, &error);
+}
+
+int acts_submit(const struct invocation *invocation, const struct proposal *proposal)
+{
+    struct command_error error = {0};
+    struct cluster cluster;
+
+    if (cluster_open(invocation, &cluster, &error) != APM_OK)
+        return say_error(invocation, &error);
+    struct acts events = events_of(proposal);
+    const int code = has_option(invocation, OPTION_key) || cluster.nodes[0].run_dir[0] == 0
+                         ? submit_as_actor(invocation, proposal, &events)
+                         : submit_as_validator(invocation, proposal, &events);
+    acts_release(&events);
+    return code;
+}

@@ -1,0 +1,218 @@
+#include "services/cli/governance/acts_text.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/event_json.h"
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/json_show.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "common/pure/event/joint.h"
+#include "services/cli/approval/policy_form.h"
+#include "services/cli/cluster/key_names.h"
+
+#define TEXT_BYTES_MAX (16u * MIB)
+#define KEY_COLUMN 10
+#define KEY_DIGITS (2 * sizeof(struct key))
+/* Text fields of events are printable ASCII without blanks, so they need no escapes. */
+#define TEXT(span) (int)(span).size, (const char *)(span).data
+
+static void add_key(struct buf *text, const char *label, const struct key *key)
+{
+    buf_printf(text, "\n%-*s", KEY_COLUMN, label);
+    buf_hex(text, span_of(key->b, sizeof(key->b)));
+}
+
+static void add_number(struct buf *text, const char *label, uint64_t number)
+{
+    if (number != 0)
+        buf_printf(text, "\n%s %llu", label, (unsigned long long)number);
+}
+
+/* Consumes the value. */
+static void add_json(struct buf *text, json_t *value)
+{
+    char *shown = json_show(value, JSON_INDENT(2));
+
+    buf_text(text, shown != NULL ? shown : "(not UTF-8)");
+    free(shown);
+    json_decref(value);
+}
+
+static void describe_grant(const struct payload_CapabilityGranted *grant, struct buf *text)
+{
+    const struct joint_name member = joint_name_in_id(grant->capability_id, JOINT_ID_OF_ROOT);
+
+    buf_printf(text, "grant %.*s to %s%s", TEXT(grant->capability_id),
+               joint_name_is_set(&member) ? "member " : "a key outside all members", member.text);
+    add_key(text, "key", &grant->subject);
+    buf_text(text, "\nrights   ");
+    for (uint32_t i = 0; i < grant->rights.n; i++)
+        buf_printf(text, " %.*s", TEXT(grant->rights.items[i]));
+    if (grant->resource_prefix.size > 0)
+        buf_printf(text, "\nprefix    %.*s", TEXT(grant->resource_prefix));
+    else
+        buf_text(text, "\nprefix    none: it covers ALL NAMES, those of other members too");
+    add_number(text, "leases_max", grant->leases_max);
+    add_number(text, "actors_max", grant->actors_max);
+    add_number(text, "expires_at_ms", grant->expires_at_ms);
+    add_number(text, "ttl_ms", grant->ttl_ms);
+}
+
+static void describe_revocation(const struct payload_CapabilityRevoked *revoked, struct buf *text)
+{
+    buf_printf(text, "REVOKE %.*s and all below it; %s", TEXT(revoked->capability_id),
+               revoked->release_leases != 0 ? "END their leases" : "their leases continue");
+}
+
+static void describe_assignment(const struct payload_MemberAssigned *assigned, struct buf *text)
+{
+    buf_printf(text, "assign %.*s and all below it to member %.*s", TEXT(assigned->capability_id),
+               TEXT(assigned->member));
+    if (!key_is_zero(&assigned->subject))
+        add_key(text, "NEW KEY", &assigned->subject);
+}
+
+static void describe_name(const struct payload_KeyNamed *named, struct buf *text)
+{
+    buf_text(text, named->name.size > 0 ? "name a key " : "remove a key's name");
+    if (named->name.size > 0)
+        add_json(text, json_stringn((const char *)named->name.data, named->name.size));
+    add_key(text, "key", &named->subject);
+}
+
+static void describe_policy(const struct policy_form *policy, struct buf *text)
+{
+    buf_printf(text, "\nneed      %u %s\nexpires   %s", policy->need,
+               policy_form_has_groups(policy) ? "of the groups" : "of the approvers",
+               policy_form_expiry(policy).text);
+    for (uint32_t i = 0; i < policy->n; i++) {
+        add_key(text, "approver", &policy->keys[i]);
+        if (policy_form_has_groups(policy))
+            buf_printf(text, " of %s", policy->groups[i].text);
+    }
+}
+
+static void describe_type(const struct payload_SchemaDefined *defined, struct buf *text)
+{
+    struct error_detail detail;
+    struct definition *definition = NULL;
+    struct policy_form policy;
+
+    if (definition_of_bytes(defined->definition, &definition, &detail) != APM_OK) {
+        buf_printf(text, "register an INVALID definition at %.*s: do not approve it",
+                   TEXT(defined->resource));
+        return;
+    }
+    const bool is_policy = policy_form_of(definition, &policy);
+    buf_printf(text, "%s%s the %s at %.*s%s", defined->proposal != 0 ? "ONLY PROPOSE to " : "",
+               definition_is_retired(definition) ? "RETIRE" : "set", is_policy ? "policy" : "type",
+               TEXT(defined->resource),
+               defined->breaking != 0 ? ", even if that is a BREAKING change" : "");
+    if (!hash_is_zero(&defined->replaces))
+        buf_printf(text, "\nreplaces  %s", hash_to_text(&defined->replaces).text);
+    if (is_policy) {
+        describe_policy(&policy, text);
+    } else {
+        buf_char(text, '\n');
+        add_json(text, definition_json(definition));
+    }
+    definition_free(definition);
+}
+
+static void describe(const struct root_act *act, struct buf *text)
+{
+    const union event_payload *payload = &act->payload;
+    const struct payload_SchemaRegistered *basic = &payload->SchemaRegistered;
+
+    if (act->type == EVENT_CapabilityGranted)
+        describe_grant(&payload->CapabilityGranted, text);
+    else if (act->type == EVENT_CapabilityRevoked)
+        describe_revocation(&payload->CapabilityRevoked, text);
+    else if (act->type == EVENT_MemberAssigned)
+        describe_assignment(&payload->MemberAssigned, text);
+    else if (act->type == EVENT_KeyNamed)
+        describe_name(&payload->KeyNamed, text);
+    else if (act->type == EVENT_LeaseReleased)
+        buf_printf(text, "END the lease on %.*s\nlease id  %s",
+                   TEXT(payload->LeaseReleased.resource),
+                   hash_to_text(&payload->LeaseReleased.lease_id).text);
+    else if (act->type == EVENT_SchemaDefined)
+        describe_type(&payload->SchemaDefined, text);
+    else if (act->type == EVENT_SchemaRegistered)
+        describe_type(&(struct payload_SchemaDefined){.resource = basic->resource,
+                                                      .definition = basic->definition,
+                                                      .replaces = basic->replaces},
+                      text);
+    else
+        buf_printf(text, "%s, which a joint root cannot send: do not approve it",
+                   event_info(act->type)->name);
+}
+
+json_t *acts_describe(const struct acts *acts)
+{
+    json_t *rows = json_array();
+    struct buf text;
+
+    buf_init(&text, TEXT_BYTES_MAX);
+    for (uint32_t i = 0; i < acts->n; i++) {
+        const struct root_act act = acts_at(acts, i);
+        json_t *event = event_json_of(acts->events[i]);
+        buf_clear(&text);
+        describe(&act, &text);
+        MUST(!text.overflow);
+        MUST(json_array_append_new(
+                 rows, json_pack("{s:s, s:O*, s:s}", "type", event_info(act.type)->name, "payload",
+                                 json_object_get(event, "payload"), "text", buf_str(&text))) == 0);
+        json_decref(event);
+    }
+    buf_release(&text);
+    return rows;
+}
+
+/* The names by key in hex as they will be after the acts, as a new reference. */
+static json_t *names_after(const struct acts *acts, const json_t *before)
+{
+    json_t *names = before != NULL ? json_deep_copy(before) : json_object();
+    char hex[KEY_DIGITS + 1];
+
+    for (uint32_t i = 0; i < acts->n; i++) {
+        const struct root_act act = acts_at(acts, i);
+        const struct payload_KeyNamed *named = &act.payload.KeyNamed;
+        if (act.type != EVENT_KeyNamed)
+            continue;
+        hex_encode(named->subject.b, sizeof(named->subject.b), hex);
+        (void)json_object_del(names, hex);
+        if (named->name.size > 0)
+            (void)json_object_set_new(
+                names, hex, json_stringn((const char *)named->name.data, named->name.size));
+    }
+    return names;
+}
+
+/* A line of add_key gets the key's name at its end. */
+static void print_line(const char *line, size_t size, const json_t *names)
+{
+    const json_t *name = size >= KEY_COLUMN + KEY_DIGITS
+                             ? json_object_getn(names, line + KEY_COLUMN, KEY_DIGITS)
+                             : NULL;
+
+    (void)printf("%.*s%s\n", (int)size, line, key_label_suffix(name).text);
+}
+
+void acts_print(const struct acts *acts, const json_t *known_names)
+{
+    json_t *rows = acts_describe(acts), *names = names_after(acts, known_names);
+
+    for (uint32_t i = 0; i < acts->n; i++) {
+        const char *line = json_text(json_array_get(rows, i), "text");
+        (void)printf("%3u. ", i + 1);
+        for (const char *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+            print_line(line, (size_t)(end - line), names);
+            (void)printf("      ");
+        }
+        print_line(line, strlen(line), acts_at(acts, i).type != EVENT_KeyNamed ? names : NULL);
+    }
+    json_decref(names);
+    json_decref(rows);
+}

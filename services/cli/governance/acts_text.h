@@ -1,0 +1,18 @@
+/*
+ * acts_text - the acts of a joint root as their signers read them.
+ *
+ * Every word comes from the encoded events, and nothing is cut. Text that could hide or reorder
+ * other text is escaped.
+ */
+#ifndef APM2_CLI_ACTS_TEXT_H
+#define APM2_CLI_ACTS_TEXT_H
+
+#include "common/platform/governance/acts.h"
+
+/* A new array of {"type", "payload", "text"}. A text's first line says what the act is about. */
+json_t *acts_describe(const struct acts *acts);
+/* Keys are followed by the names that the acts give them, or else by `known_names`, which are by
+ * key in hex. For a signer that is NULL, because the signature would not cover them. */
+void acts_print(const struct acts *acts, const json_t *known_names);
+
+#endif
