@@ -1,0 +1,38 @@
+/*
+ * login - short capabilities that say to which outside identity their key belongs.
+ *
+ * Pure; private to this directory. The name of a login is a part of its capability, and takes no
+ * other room. So it lasts while the capability is live or has leases, and after that until the
+ * table needs the entry. The rights stay with the named key: a login has no children, and no
+ * rotation moves it.
+ */
+#ifndef APM2_AUTHORITY_LOGIN_H
+#define APM2_AUTHORITY_LOGIN_H
+
+#include "common/pure/event/login.h"
+#include "services/consensus/authority/capability_tree.h"
+
+static inline bool capability_is_login(const struct capability *capability)
+{
+    return capability->login_size > 0;
+}
+
+/* Of a KeyEnrolled that has the field `login`. */
+bool login_is_well_formed(const struct payload_KeyEnrolled *asked);
+/* Checks any grant, whose parent is chosen. */
+enum outcome login_judge_grant(const struct act *act, const struct capability_plan *plan);
+/* Puts the name of a planned login into `room`. It is empty for any other plan. */
+struct span login_make_name(const struct authority *authority, const struct capability_plan *plan,
+                            uint8_t room[LOGIN_NAME_BYTES]);
+
+/* The key's login, which may have ended. NULL: the table has none. */
+const struct capability *login_find(const struct authority *authority, uint32_t space,
+                                    const struct key *key);
+/* Does the actor hold one, in any namespace? */
+bool login_is_held_by(const struct authority *authority, uint32_t actor);
+/* Is this the id of the signer's login? */
+bool login_is_own(const struct act *act, struct span id);
+/* A voucher's key signs for everybody who may log in, so it gets no power over their leases. */
+bool login_is_vouched_by_signer(const struct act *act, uint32_t capability);
+
+#endif

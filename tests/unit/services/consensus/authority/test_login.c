@@ -1,0 +1,154 @@
+/* Logins: the name stays with the rights, and ended ones take no room from anybody. */
+#include <sodium.h>
+
+#include "common/pure/base/utf8.h"
+#include "common/pure/event/login.h"
+#include "services/consensus/authority/type_query.h"
+#include "tests/support/type_rig.h"
+#include "tests/support/unit.h"
+
+enum { ROOT, GATEWAY = 2, JOB, OTHER };
+
+#define TTL_MS 60000u
+#define EVENT(Type, ...) EVENT_##Type, (&(union event_payload){.Type = {__VA_ARGS__}})
+
+static void add_login(struct world *world, struct key key, const char *identity)
+{
+    const struct login_id id = login_id_of(&key);
+
+    world_event(world, EVENT(KeyEnrolled, text(id.text), key, {1, {text("*/*")}}, .ttl_ms = TTL_MS,
+                             .from = text("ci"), .consent = {{1}}, .login = text(identity)));
+}
+
+static enum outcome log_in(struct world *world, unsigned int actor, const char *identity)
+{
+    (void)world_bundle(world, GATEWAY);
+    add_login(world, actor_key(actor), identity);
+    return world_apply(world)->codes.data[0];
+}
+
+static struct world *world_with_job(void)
+{
+    struct world *world = world_new();
+
+    EXPECT(do_grant(world, ROOT, "ci", GATEWAY, "*/*"), APPLIED);
+    EXPECT(log_in(world, JOB, "repo:shop"), APPLIED);
+    return world;
+}
+
+static bool is_named(const struct world *world, unsigned int actor, const char *name)
+{
+    const struct key key = actor_key(actor);
+    struct key_name_view found;
+
+    return authority_login_name(world->authority, text("kernel"), &key, &found) &&
+           span_eq(found.name, text(name));
+}
+
+START_TEST(a_login_cannot_leave_its_name_behind)
+{
+    struct world *world = world_with_job();
+    const struct key key = actor_key(JOB);
+    const struct login_id id = login_id_of(&key);
+
+    EXPECT(do_grant(world, JOB, "child", OTHER, "lease/*"), CAPABILITY_TOO_DEEP);
+    EXPECT(world_do(world, JOB, EVENT(KeyRotated, actor_key(OTHER), .possession = {{1}})),
+           KEY_NOT_OWNER);
+    EXPECT(world_do(world, GATEWAY, EVENT(KeyRotated, actor_key(OTHER), {{1}}, key)),
+           KEY_NOT_OWNER);
+    EXPECT(do_revoke(world, JOB, id.text), APPLIED);
+    EXPECT(log_in(world, JOB, "repo:other"), KEY_IN_USE);
+    EXPECT(do_grant(world, GATEWAY, id.text, OTHER, "lease/*"), CAPABILITY_ID_RESERVED);
+    EXPECT(world_do(world, ROOT, EVENT(KeyNamed, key, text("Ann"))), NAME_NOT_ALLOWED);
+    EXPECT(log_in(world, OTHER, "repo:shop (via root)"), BAD_PAYLOAD);
+    ck_assert(is_named(world, JOB, "repo:shop (via ci)"));
+}
+END_TEST
+
+START_TEST(neither_the_voucher_nor_another_login_ends_a_lease)
+{
+    struct world *world = world_with_job();
+
+    EXPECT(log_in(world, OTHER, "repo:shop"), APPLIED);
+    EXPECT(do_issue(world, JOB, "lock", TTL_MS), APPLIED);
+    EXPECT(do_release(world, OTHER, "lock"), LEASE_NOT_HOLDER);
+    EXPECT(do_release(world, GATEWAY, "lock"), LEASE_NOT_HOLDER);
+    EXPECT(do_release(world, ROOT, "lock"), APPLIED);
+}
+END_TEST
+
+/* The default tables hold 1,024 names, 4,096 actors and 16,384 capabilities. Nobody logs out. */
+START_TEST(more_logins_than_any_table_holds)
+{
+    struct world *world = world_with_job();
+    char longest[EVENT_LOGIN_MAX + 1] = "";
+
+    memset(longest, 'x', EVENT_LOGIN_MAX);
+    EXPECT(log_in(world, OTHER, "repo:idle"), APPLIED);
+    EXPECT(do_issue(world, JOB, "lock", 100 * TTL_MS), APPLIED);
+    for (uint8_t round = 0; round < 20; round++) {
+        world->time_ms += TTL_MS;
+        (void)world_bundle(world, GATEWAY);
+        for (uint32_t i = 0; i < 900; i++)
+            add_login(world, (struct key){{0, round, (uint8_t)i, (uint8_t)(i >> 8), 1}},
+                      round == 19 ? longest : "job");
+        const struct span codes = world_apply(world)->codes;
+        for (uint32_t i = 0; i < 900; i++)
+            EXPECT(codes.data[i], APPLIED);
+        ck_assert(is_named(world, OTHER, "repo:idle (via ci)") == (round < 18));
+    }
+    ck_assert(is_named(world, JOB, "repo:shop (via ci)"));
+    EXPECT(do_grant(world, GATEWAY, "worker", OTHER, "lease/*"), APPLIED);
+    EXPECT(world_do(world, GATEWAY, EVENT(KeyNamed, actor_key(OTHER), text("Ann"))), APPLIED);
+}
+END_TEST
+
+START_TEST(different_subjects_give_different_valid_identities)
+{
+    static const char *const fillers[] = {"a", "(", "\xe2\x82\xac"};
+    const struct login_identity escaped = login_identity_of(text("a (b)\n%"));
+    struct login_identity before = {""};
+    char subject[2048], *end = subject;
+
+    ck_assert_str_eq(escaped.text, "a %28b%29%0a%25");
+    for (uint32_t n = 1; n < 600; n++) {
+        end = stpcpy(end, fillers[_i]);
+        const struct login_identity identity = login_identity_of(text(subject));
+        ck_assert(utf8_is_valid(text(identity.text)) && strlen(identity.text) <= 512);
+        ck_assert_str_ne(identity.text, before.text);
+        if (_i == 0 && n <= 512)
+            ck_assert_str_eq(identity.text, subject);
+        before = identity;
+    }
+}
+END_TEST
+
+START_TEST(a_consent_covers_each_of_its_parts)
+{
+    const struct login_consent meant = {{{{1}}, text("kernel"), text("acme")}, {{2}}, text("job")};
+    struct login_consent others[] = {meant, meant, meant, meant, meant};
+    uint8_t secret[crypto_sign_SECRETKEYBYTES], statement[LOGIN_CONSENT_BYTES];
+    struct sig signature;
+    struct key key;
+
+    ck_assert_int_eq(crypto_sign_keypair(key.b, secret), 0);
+    login_consent_statement(&meant, statement);
+    ck_assert_int_eq(crypto_sign_detached(signature.b, NULL, statement, sizeof(statement), secret),
+                     0);
+    ck_assert(login_consent_verify(&meant, &key, &signature));
+    ck_assert(!joint_consent_verify(&meant.place, &key, &signature));
+    others[0].place.chain.b[0]++;
+    others[1].place.space = others[2].place.member = others[3].identity = text("other");
+    others[4].voucher.b[0]++;
+    for (size_t i = 0; i < N_ELEMENTS(others); i++)
+        ck_assert(!login_consent_verify(&others[i], &key, &signature));
+}
+END_TEST
+
+UNIT_MAIN("login", NULL, worlds_end, {
+    tcase_add_test(tc, a_login_cannot_leave_its_name_behind);
+    tcase_add_test(tc, neither_the_voucher_nor_another_login_ends_a_lease);
+    tcase_add_test(tc, more_logins_than_any_table_holds);
+    tcase_add_loop_test(tc, different_subjects_give_different_valid_identities, 0, 3);
+    tcase_add_test(tc, a_consent_covers_each_of_its_parts);
+})
