@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/platform/schema/value_json.h"
+#include "common/pure/schema/value.h"
 
 uint64_t policy_expiry_ms(const struct definition *definition)
 {
@@ -15,6 +17,22 @@ uint64_t policy_expiry_ms(const struct definition *definition)
     return 0;
 }
 
+json_t *policy_group_json(const struct definition *definition, uint32_t approver)
+{
+    const struct span name = definition_approver_group(definition, approver);
+
+    return name.size > 0 ? json_stringn((const char *)name.data, name.size) : NULL;
+}
+
+/* NULL without groups. */
+static json_t *groups_json(const struct definition *definition)
+{
+    if (definition_approvers(definition).n_groups == 0)
+        return NULL;
+    return json_of_value(
+        value_member(value_member(definition_bytes(definition), "approvers"), "groups"));
+}
+
 json_t *policy_json(const char *prefix, const struct schema_row *row,
                     const struct definition *definition)
 {
@@ -24,11 +42,11 @@ json_t *policy_json(const char *prefix, const struct schema_row *row,
 
     for (uint32_t i = 0; i < approvers.n_keys; i++)
         (void)json_array_append_new(keys, json_of_hex(approvers.keys[i].b, sizeof(struct key)));
-    return json_pack("{s:s%, s:s, s:s, s:I, s:i, s:o, s:I}", "policy", prefix,
+    return json_pack("{s:s%, s:s, s:s, s:I, s:i, s:o, s:o*, s:I}", "policy", prefix,
                      size > 1 && prefix[size - 1] == '/' ? size - 1 : size, "namespace", row->space,
                      "type", row->type, "version", (json_int_t)row->version, "need",
-                     (int)approvers.need, "approvers", keys, "expires_after_ms",
-                     (json_int_t)policy_expiry_ms(definition));
+                     (int)approvers.need, "approvers", keys, "groups", groups_json(definition),
+                     "expires_after_ms", (json_int_t)policy_expiry_ms(definition));
 }
 
 json_t *policy_names_of(const json_t *answer)
@@ -40,6 +58,9 @@ json_t *policy_names_of(const json_t *answer)
         const json_t *named = json_array_get(list, i);
         (void)json_object_set(names, json_string_value(json_object_get(named, "key")),
                               json_object_get(named, "name"));
+        const char *current = json_string_value(json_object_get(named, "current_key"));
+        if (current != NULL && json_object_get(names, current) == NULL)
+            (void)json_object_set(names, current, json_object_get(named, "name"));
     }
     return names;
 }

@@ -12,6 +12,9 @@
 /* How long a request waits for its approvers. */
 uint64_t policy_expiry_ms(const struct definition *definition);
 
+/* The name of the approver's group as a new reference, or NULL without groups. */
+json_t *policy_group_json(const struct definition *definition, uint32_t approver);
+
 /* Both return a new reference. */
 json_t *policy_json(const char *prefix, const struct schema_row *row,
                     const struct definition *definition);

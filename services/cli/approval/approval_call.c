@@ -12,6 +12,8 @@
 #include "services/cli/output/output_json.h"
 
 #define READ_TIMEOUT_MS 10000u
+#define HISTORY_TIMEOUT_MS 120000u
+#define PROGRESS_MS 3000u
 
 static enum apm_err explain_failure(const struct apm2_approval_task *task,
                                     const struct apm2_error_detail *why,
@@ -44,7 +46,7 @@ static enum apm_err explain_failure(const struct apm2_approval_task *task,
         command_hint(error, "add --key with a key that `apm2 approval show %s%s%s` lists", task->id,
                      flag, space);
     else if (error->err == APM_ERR_NOT_FOUND)
-        command_hint(error, "apm2 approval %s%s%s", task->id != NULL ? "list --all" : "policy",
+        command_hint(error, "apm2 approval %s%s%s", task->id != NULL ? "list --history" : "policy",
                      flag, space);
     else if (error->err == APM_ERR_DENIED && code == OUTCOME_APPLIED)
         command_hint(error, READ_SESSION_DENIED_HINT);
@@ -74,6 +76,8 @@ enum apm_err approval_call_in(struct apm2_session *session, const struct apm2_ap
 
     if (!apm2_call_approval(session, task, &call, &why))
         return explain_failure(task, &why, error);
+    if (task->includes_history && !apm2_call_wait(call, PROGRESS_MS))
+        (void)fputs("apm2: searching the ledger for removed requests\n", stderr);
     (void)apm2_call_wait(call, APM2_FOREVER);
     enum apm_err err = approval_result(task, call, ret_json, error);
     apm2_call_close(&call);
@@ -97,7 +101,8 @@ enum apm_err approval_read(const struct invocation *invocation, struct apm2_appr
     struct cluster cluster;
 
     task.space = invocation->option[OPTION_namespace];
-    if (parse_timeout(invocation, READ_TIMEOUT_MS, &task.timeout_ms, ret_error) == APM_OK &&
+    if (parse_timeout(invocation, task.includes_history ? HISTORY_TIMEOUT_MS : READ_TIMEOUT_MS,
+                      &task.timeout_ms, ret_error) == APM_OK &&
         cluster_open(invocation, &cluster, ret_error) == APM_OK &&
         read_session_open(invocation, &cluster, NULL, &reading, ret_error) == APM_OK)
         ret_error->err = approval_call_in(reading.session, &task, ret_json, ret_error);

@@ -275,15 +275,16 @@ static void print_person(const char *lead, const json_t *person)
 {
     const char *vote =
         json_flag(person, "retracted") ? "took a yes back" : json_text(person, "vote");
+    const char *group = json_text(person, "group");
     const json_t *reason = json_object_get(person, "reason");
     struct buf quoted;
 
     buf_init(&quoted, TEXT_BYTES_MAX);
     if (reason != NULL)
         put_quoted(span_of_string(reason), &quoted);
-    (void)printf("%-10s %s%s%s%s%s%s\n", lead, key_label_of(person).text,
-                 json_flag(person, "revoked") ? " [revoked]" : "", vote[0] != 0 ? " " : "", vote,
-                 reason != NULL ? ": " : "", buf_str(&quoted));
+    (void)printf("%-10s %s%s%s%s%s%s%s%s\n", lead, group, group[0] != 0 ? ": " : "",
+                 key_label_of(person).text, json_flag(person, "revoked") ? " [revoked]" : "",
+                 vote[0] != 0 ? " " : "", vote, reason != NULL ? ": " : "", buf_str(&quoted));
     buf_release(&quoted);
 }
 
@@ -314,6 +315,9 @@ void approval_print(const json_t *approval)
         (void)printf("%-10s %s\n",
                      strcmp(json_text(approval, "stage"), "ended") == 0 ? "kept until" : "expires",
                      when);
+    lease_time_text(json_u64(approval, "ended_ms"), when);
+    if (json_u64(approval, "ended_ms") != 0)
+        (void)printf("ended      %s; this is read from its history\n", when);
     for (size_t i = 0; i < json_array_size(approvers); i++)
         print_person(i == 0 ? "approvers" : "", json_array_get(approvers, i));
     if (json_object_get(approval, "cancelled_by") != NULL)

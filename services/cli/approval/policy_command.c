@@ -1,7 +1,5 @@
 #include "services/cli/approval/policy_command.h"
 
-#include <stdlib.h>
-
 #include "services/cli/line/definition_flags.h"
 #include "common/platform/schema/definition_file.h"
 #include "services/cli/approval/approval_call.h"
@@ -58,11 +56,6 @@ static enum apm_err make_next(struct schema_change *change,
     return err == APM_OK ? APM_OK : command_fail(error, err, "%s", detail.text);
 }
 
-static int by_bytes(const void *a, const void *b)
-{
-    return memcmp(a, b, sizeof(struct key));
-}
-
 enum apm_err policy_change_open(const struct invocation *invocation, struct policy_change *policy,
                                 struct command_error *ret_error)
 {
@@ -78,7 +71,7 @@ enum apm_err policy_change_open(const struct invocation *invocation, struct poli
     if (err != APM_OK)
         return err;
     /* Approvers who type the keys in another order mean the same version. */
-    qsort(flags.keys, flags.options.n_approvers, sizeof(struct key), by_bytes);
+    flags.options.sorts_approvers = true;
     return change->present == NULL ? make_first(change, &flags.options, ret_error)
                                    : make_next(change, &flags.options, ret_error);
 }

@@ -4,12 +4,15 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
+#include "services/cli/approval/policy_text.h"
 #include "services/cli/submit/actor_key.h"
 #include "common/pure/schema/policy_capability.h"
 #include "services/cli/approval/policy_command.h"
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/cluster/key_names.h"
 #include "services/cli/output/output_text.h"
+#include "services/cli/submit/grantee.h"
+#include "services/cli/cluster/reading.h"
 
 enum apm_err policy_requesters_read(const struct invocation *invocation,
                                     struct policy_requesters *ret_requesters,
@@ -54,20 +57,85 @@ struct role {
     json_t *granted;
 };
 
+/* Reads the key again from the option that named it, with what else its file holds. */
+static bool find_grantee(const struct invocation *invocation, const struct key *key,
+                         struct grantee *ret_grantee)
+{
+    for (uint32_t i = 0; i < invocation->n_repeats; i++) {
+        const enum option option = invocation->repeats[i].option;
+        if ((option == OPTION_approver || option == OPTION_requester ||
+             option == OPTION_reinstate) &&
+            actor_key_read_all(named_key_text(invocation->repeats[i].value), NULL, ret_grantee,
+                               &(struct command_error){0}) == APM_OK &&
+            key_eq(&ret_grantee->pair.public_key, key))
+            return true;
+    }
+    return false;
+}
+
+static enum apm_err send_grant(struct object_writer *writer, const struct grantor *grantor,
+                               const struct key *key, json_t *payload, struct command_error *error)
+{
+    enum apm_err err = object_writer_event(writer, "CapabilityGranted", json_copy(payload), error);
+    struct grantee grantee;
+
+    if (err != APM_OK && writer->code == OUTCOME_KEY_NO_CONSENT &&
+        find_grantee(writer->invocation, key, &grantee) &&
+        (joint_name_is_set(&grantee.consent.member) || grantee_sign_consent(&grantee, grantor))) {
+        json_t *enrolment = json_copy(payload);
+        const char *type = grantee_add_consent(&grantee, grantor, enrolment);
+        err = object_writer_event(writer, type, enrolment, error);
+    }
+    sign_pair_wipe(&grantee.pair);
+    return err;
+}
+
+/* The usual id can be foreseen, so another member of a joint namespace may have taken it. Then this
+ * replaces it by one that is reserved for the grantor's member. */
+static bool avoid_taken_id(const struct grantor *grantor, char id[ID_BYTES_MAX + 1])
+{
+    const struct joint_name own = grantor_find_member(grantor, NULL);
+    json_t *answer = NULL;
+
+    if (!joint_name_is_set(&own))
+        return false;
+    json_t *args = json_pack("{s:s, s:s}", "namespace", grantor->space, "id", id);
+    const struct reading reading = {
+        grantor->invocation, {NULL, "capabilities", args}, .key = grantor->session->plan.key};
+    const bool is_read = read_quietly(reading, &answer, &(struct command_error){0}) == APM_OK;
+    const json_t *taken = json_array_get(json_object_get(answer, "capabilities"), 0);
+    const struct joint_name holder =
+        is_read ? grantor_find_member(grantor, json_text(taken, "subject")) : own;
+    const struct hash digest = hash_bytes(log_text(id));
+    json_decref(answer);
+    json_decref(args);
+    if (joint_name_eq(&holder, &own))
+        return false;
+    (void)snprintf(id, ID_BYTES_MAX + 1, "@%s/policy-%.16s", own.text, hash_to_text(&digest).text);
+    return true;
+}
+
 static enum apm_err grant(struct schema_change *change, const struct role *role,
                           const struct key *key, struct command_error *error)
 {
-    const struct policy_capability_id capability =
-        policy_capability_id(role->name, key, log_text(change->prefix));
-    const char *id = capability.text;
-    char subject[ACTOR_KEY_TEXT];
+    struct object_writer *writer = &change->writer;
+    const char *space = writer->invocation->option[OPTION_namespace];
+    const struct grantor grantor = {writer->invocation, &writer->submit,
+                                    space != NULL ? space : NAMESPACE_KERNEL};
+    char id[ID_BYTES_MAX + 1], subject[ACTOR_KEY_TEXT];
 
+    (void)snprintf(id, sizeof(id), "%s",
+                   policy_capability_id(role->name, key, log_text(change->prefix)).text);
     actor_key_text(key, subject);
-    enum apm_err err = object_writer_event(&change->writer, "CapabilityGranted",
-                                           json_pack("{s:s, s:s, s:O, s:s}", "capability_id", id,
-                                                     "subject", subject, "rights", role->rights,
-                                                     "resource_prefix", change->prefix),
-                                           error);
+    json_t *payload = json_pack("{s:s, s:s, s:O, s:s}", "capability_id", id, "subject", subject,
+                                "rights", role->rights, "resource_prefix", change->prefix);
+    enum apm_err err = send_grant(writer, &grantor, key, payload, error);
+    if (err != APM_OK && writer->code == OUTCOME_CAPABILITY_EXISTS &&
+        avoid_taken_id(&grantor, id)) {
+        (void)json_object_set_new(payload, "capability_id", json_string(id));
+        err = send_grant(writer, &grantor, key, payload, error);
+    }
+    json_decref(payload);
     if (err == APM_OK)
         (void)json_array_append_new(
             role->granted,
@@ -82,11 +150,60 @@ static enum apm_err grant(struct schema_change *change, const struct role *role,
                        role->name, subject, cause.message);
     command_hint(error, "unless its keys are actors already, repeat this with a --key that may "
                         "grant capabilities");
+    if (writer->code == OUTCOME_KEY_NO_CONSENT)
+        command_hint(error, GRANTEE_CONSENT_HINT);
+    if (writer->code == OUTCOME_KEY_OF_OTHER_MEMBER)
+        command_hint(
+            error,
+            "a policy among members belongs into the consortium's file: apm2 help namespace plan");
     return err;
 }
 
+/* The key that has this voter's seat now. A former one may have been stolen. */
+static struct key holder_of(const json_t *voter)
+{
+    struct key key = {{0}};
+
+    (void)hex_decode(policy_current_key(voter), sizeof(key.b), key.b);
+    return key;
+}
+
+/* The first one that has this listed or current key. NULL: there is none. */
+static const json_t *find_voter(const json_t *voters, const struct key *key)
+{
+    char hex[ACTOR_KEY_TEXT];
+
+    actor_key_text(key, hex);
+    for (size_t i = 0; i < json_array_size(voters); i++) {
+        const json_t *voter = json_array_get(voters, i);
+        if (strcmp(json_text(voter, "key"), hex) == 0 ||
+            strcmp(policy_current_key(voter), hex) == 0)
+            return voter;
+    }
+    return NULL;
+}
+
+/* The id of a policy's capability is derived from a key, so after a rotation a repeated grant would
+ * have another id and succeed. */
+static bool has_brought_capability(const json_t *voter)
+{
+    const char *id = json_text(voter, "capability");
+
+    return json_flag(voter, "rotated") &&
+           (id[0] == JOINT_ID_MARK ||
+            strncmp(id, POLICY_APPROVER_ROLE, strlen(POLICY_APPROVER_ROLE)) == 0);
+}
+
+static enum apm_err grant_voter(struct schema_change *change, const struct role *role,
+                                const json_t *voter, struct command_error *error)
+{
+    const struct key holder = holder_of(voter);
+
+    return has_brought_capability(voter) ? APM_OK : grant(change, role, &holder, error);
+}
+
 static enum apm_err reinstate(struct schema_change *change, const struct role *role,
-                              struct command_error *error)
+                              const json_t *voters, struct command_error *error)
 {
     const struct invocation *invocation = change->writer.invocation;
     struct key key;
@@ -96,11 +213,12 @@ static enum apm_err reinstate(struct schema_change *change, const struct role *r
             continue;
         if (actor_key_read(invocation->repeats[i].value, "--reinstate", &key, error) != APM_OK)
             return error->err;
-        if (definition_find_approver(change->wanted, &key) == DEFINITION_UNKNOWN)
+        const json_t *voter = find_voter(voters, &key);
+        if (voter == NULL)
             return command_fail(
                 error, APM_ERR_USAGE,
                 "--reinstate: the policy does not list this key; a new approver needs --approver");
-        if (grant(change, role, &key, error) != APM_OK)
+        if (grant_voter(change, role, voter, error) != APM_OK)
             return error->err;
     }
     return APM_OK;
@@ -108,21 +226,40 @@ static enum apm_err reinstate(struct schema_change *change, const struct role *r
 
 /* A deployment that repeats its command must not bring back an approver who has left. */
 static enum apm_err grant_approvers(struct schema_change *change, const struct role *role,
-                                    struct command_error *error)
+                                    const json_t *voters, struct command_error *error)
 {
-    const struct definition_approvers approvers = definition_approvers(change->wanted);
-    json_t *policy = NULL;
-    enum apm_err err = policy_standing(change, &policy, error);
+    enum apm_err err = APM_OK;
 
-    for (uint32_t i = 0; err == APM_OK && i < approvers.n_keys; i++) {
-        const json_t *voter = json_array_get(json_object_get(policy, "voters"), i);
-        if (!json_flag(voter, "revoked"))
-            err = grant(change, role, &approvers.keys[i], error);
+    for (size_t i = 0; err == APM_OK && i < json_array_size(voters); i++) {
+        const json_t *voter = json_array_get(voters, i);
+        const struct key holder = holder_of(voter);
+        const json_t *first = find_voter(voters, &holder);
+        if (first != voter)
+            (void)fprintf(stderr,
+                          "apm2: warning: %s and %s are keys of one approver, who has one vote\n",
+                          key_label_of(first).text, key_label_of(voter).text);
+        else if (!json_flag(voter, "revoked"))
+            err = grant_voter(change, role, voter, error);
         else if (!say_is_json(change->writer.invocation))
             (void)fprintf(stderr,
                           "apm2: note: %s stays revoked; --reinstate KEY gives the vote back\n",
                           key_label_of(voter).text);
     }
+    return err;
+}
+
+typedef enum apm_err voters_fn(struct schema_change *change, const struct role *role,
+                               const json_t *voters, struct command_error *error);
+
+/* Calls `act` with the voters as they stand now. */
+static enum apm_err with_voters(struct schema_change *change, const struct role *role,
+                                voters_fn *act, struct command_error *error)
+{
+    json_t *policy = NULL;
+    enum apm_err err = policy_standing(change, &policy, error);
+
+    if (err == APM_OK)
+        err = act(change, role, json_object_get(policy, "voters"), error);
     json_decref(policy);
     return err;
 }
@@ -133,10 +270,12 @@ enum apm_err policy_grant(struct schema_change *change, const struct policy_requ
     const struct role approver = {POLICY_APPROVER_ROLE, json_pack("[s]", POLICY_APPROVER_RIGHT),
                                   granted};
     const struct role requester = {"requester", requester_rights(change->wanted), granted};
-    enum apm_err err = reinstate(change, &approver, ret_error);
+    enum apm_err err = APM_OK;
 
+    if (has_option(change->writer.invocation, OPTION_reinstate))
+        err = with_voters(change, &approver, reinstate, ret_error);
     if (err == APM_OK && has_option(change->writer.invocation, OPTION_approver))
-        err = grant_approvers(change, &approver, ret_error);
+        err = with_voters(change, &approver, grant_approvers, ret_error);
     for (uint32_t i = 0; err == APM_OK && i < requesters->n; i++)
         err = grant(change, &requester, &requesters->keys[i], ret_error);
     json_decref(approver.rights);

@@ -1,12 +1,33 @@
 #include "services/cli/approval/policy_text.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "common/platform/schema/definition_diff.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/base/quantity.h"
 #include "services/cli/cluster/key_names.h"
 #include "services/cli/output/output_text.h"
+
+const char *policy_current_key(const json_t *voter)
+{
+    return json_text(voter, json_object_get(voter, "current_key") != NULL ? "current_key" : "key");
+}
+
+size_t policy_count_groups(const json_t *voters)
+{
+    json_t *seen = json_object();
+
+    for (size_t i = 0; i < json_array_size(voters); i++) {
+        const json_t *voter = json_array_get(voters, i);
+        const bool has_group = json_object_get(voter, "group") != NULL;
+        (void)json_object_set_new(
+            seen, has_group ? json_text(voter, "group") : policy_current_key(voter), json_true());
+    }
+    const size_t n = json_object_size(seen);
+    json_decref(seen);
+    return n;
+}
 
 void policy_print_change(const json_t *policy, const json_t *change)
 {
@@ -15,7 +36,7 @@ void policy_print_change(const json_t *policy, const json_t *change)
     struct buf text;
 
     (void)printf("pending change %s: %zu of %llu consents\n", json_text(change, "digest"),
-                 json_array_size(consents), (unsigned long long)json_u64(policy, "need"));
+                 policy_count_groups(consents), (unsigned long long)json_u64(policy, "need"));
     if (json_object_get(change, "proposer") != NULL)
         (void)printf("proposed by %s\n", key_label_of(json_object_get(change, "proposer")).text);
     for (size_t i = 0; i < json_array_size(consents); i++)
@@ -30,30 +51,43 @@ void policy_print_change(const json_t *policy, const json_t *change)
         (void)printf("breaks %s\n", json_string_value(json_array_get(breaks, i)));
 }
 
+static void print_if_given(const char *lead, const json_t *voter, const char *member)
+{
+    if (json_object_get(voter, member) != NULL)
+        (void)printf("%s%s", lead, json_text(voter, member));
+}
+
+/* `voter` is NULL if only the definition could be read. */
+static void print_voter(const char *key, const json_t *voter)
+{
+    (void)printf("  %s%s", key_label(key, json_object_get(voter, "name")).text,
+                 json_flag(voter, "revoked") ? " [revoked]" : "");
+    print_if_given(", group ", voter, "group");
+    if (strcmp(policy_current_key(voter), key) != 0)
+        print_if_given(", now ", voter, "current_key");
+    print_if_given(", capability ", voter, "capability");
+    (void)printf("\n");
+}
+
 void policy_print(const json_t *policy)
 {
     const json_t *keys = json_object_get(policy, "approvers");
+    const size_t n_groups = json_object_size(json_object_get(policy, "groups"));
     const uint64_t ms = json_u64(policy, "expires_after_ms");
     const struct unit *unit = duration_units;
 
     while (ms % unit->factor != 0)
         unit++;
-    (void)printf("%s in %s, version %llu: %llu of %zu approvers, within %llu%s%s\n",
+    (void)printf("%s in %s, version %llu: %llu of %zu %s, within %llu%s%s\n",
                  json_text(policy, "policy"), json_text(policy, "namespace"),
                  (unsigned long long)json_u64(policy, "version"),
-                 (unsigned long long)json_u64(policy, "need"), json_array_size(keys),
-                 (unsigned long long)(ms / unit->factor), unit->name,
-                 json_flag(policy, "retired") ? "; retired" : "");
-    for (size_t i = 0; i < json_array_size(keys); i++) {
-        const json_t *voter = json_array_get(json_object_get(policy, "voters"), i);
-        const char *capability = json_text(voter, "capability");
-        (void)printf(
-            "  %s%s%s%s\n",
-            key_label(json_string_value(json_array_get(keys, i)), json_object_get(voter, "name"))
-                .text,
-            json_flag(voter, "revoked") ? " [revoked]" : "",
-            capability[0] != 0 ? ", capability " : "", capability);
-    }
+                 (unsigned long long)json_u64(policy, "need"),
+                 n_groups > 0 ? n_groups : json_array_size(keys),
+                 n_groups > 0 ? "groups" : "approvers", (unsigned long long)(ms / unit->factor),
+                 unit->name, json_flag(policy, "retired") ? "; retired" : "");
+    for (size_t i = 0; i < json_array_size(keys); i++)
+        print_voter(json_string_value(json_array_get(keys, i)),
+                    json_array_get(json_object_get(policy, "voters"), i));
     for (size_t i = 0; i < json_array_size(json_object_get(policy, "pending")); i++)
         policy_print_change(policy, json_array_get(json_object_get(policy, "pending"), i));
 }

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/pure/governance/rules.h"
 #include "services/cli/approval/approval_call.h"
+#include "services/cli/approval/policy_text.h"
 #include "services/cli/cluster/key_names.h"
 #include "services/cli/cluster/reading.h"
 #include "services/cli/line/confirm.h"
@@ -58,8 +60,8 @@ static void warn_if_unbound(const struct revocation *revocation, const json_t *p
                             const json_t *voter)
 {
     if (json_object_get(voter, "capability") == NULL &&
-        strcmp(json_text(row_of(revocation, revocation->id), "subject"), json_text(voter, "key")) ==
-            0)
+        strcmp(json_text(row_of(revocation, revocation->id), "subject"),
+               policy_current_key(voter)) == 0)
         (void)fprintf(stderr,
                       "apm2: warning: %s can vote in the policy %s while it has any other "
                       "capability%s; remove it from the approvers\n",
@@ -72,27 +74,32 @@ static void warn_if_unbound(const struct revocation *revocation, const json_t *p
 static bool leaves_too_few(const struct revocation *revocation, const json_t *policy)
 {
     const json_t *voters = json_object_get(policy, "voters");
-    unsigned long long n_left = 0, n_ending = 0, need = json_u64(policy, "need");
+    unsigned long long n_ending = 0, need = json_u64(policy, "need");
+    json_t *left = json_array();
 
     for (size_t i = 0; i < json_array_size(voters); i++) {
-        const json_t *voter = json_array_get(voters, i);
+        json_t *voter = json_array_get(voters, i);
         if (json_flag(voter, "revoked"))
             continue;
         const bool is_ending = ends(revocation, json_text(voter, "capability"));
         n_ending += is_ending;
-        n_left += !is_ending;
+        if (!is_ending)
+            (void)json_array_append(left, voter);
         warn_if_unbound(revocation, policy, voter);
         if (is_ending && !say_is_json(revocation->invocation))
             (void)fprintf(stderr, "apm2: note: this ends the vote of %s in the policy %s\n",
                           key_label_of(voter).text, json_text(policy, "policy"));
     }
+    const unsigned long long n_left = policy_count_groups(left);
+    json_decref(left);
     if (n_ending == 0 || n_left >= need || json_flag(policy, "retired"))
         return false;
     (void)fprintf(
         stderr,
-        "apm2: warning: the policy %s needs %llu of its approvers, and only %llu will remain; it "
+        "apm2: warning: the policy %s needs %llu of its %s, and only %llu will remain; it "
         "can then approve neither requests nor changes until one is reinstated\n",
-        json_text(policy, "policy"), need, n_left);
+        json_text(policy, "policy"), need,
+        json_object_get(policy, "groups") != NULL ? "groups" : "approvers", n_left);
     return true;
 }
 
@@ -117,6 +124,92 @@ enum apm_err policy_warn_of_revocation(const struct invocation *invocation, cons
     json_decref(revocation.rows);
     return is_doubtful && confirm_has_person(invocation)
                ? confirm(invocation, "It is safer to change the policy's approvers first",
+                         ret_error)
+               : APM_OK;
+}
+
+/* ---- rotations ---- */
+
+struct rotation_check {
+    const char *key;
+    bool is_own;
+    bool ends_vote, is_incomplete;
+};
+
+static void check_policy(struct rotation_check *check, const json_t *policy)
+{
+    const json_t *voters = json_object_get(policy, "voters");
+
+    for (size_t i = 0; i < json_array_size(voters); i++) {
+        const json_t *voter = json_array_get(voters, i);
+        if (json_flag(voter, "revoked") || strcmp(policy_current_key(voter), check->key) != 0)
+            continue;
+        check->ends_vote = true;
+        (void)fprintf(stderr,
+                      "apm2: warning: %s is an approver of the policy %s in %s. The new key will "
+                      "have no vote there, "
+                      "and cannot take back a yes, %s. Other approvers then have to change the "
+                      "policy, which needs %llu of them\n",
+                      key_label_of(voter).text, json_text(policy, "policy"),
+                      json_text(policy, "namespace"),
+                      check->is_own ? "until version 5 of the rules is in force"
+                                    : "because another key imposes it",
+                      (unsigned long long)json_u64(policy, "need"));
+    }
+}
+
+static void check_namespace(struct rotation_check *check, const struct object_writer *writer,
+                            const char *space)
+{
+    const struct apm2_approval_task task = {APM2_APPROVAL_POLICIES, space,
+                                            .timeout_ms = writer->submit.plan.timeout_ms};
+    json_t *body = NULL;
+
+    check->is_incomplete |=
+        approval_call_in(writer->session, &task, &body, &(struct command_error){0}) != APM_OK;
+    for (size_t i = 0; i < json_array_size(json_object_get(body, "policies")); i++)
+        check_policy(check, json_array_get(json_object_get(body, "policies"), i));
+    json_decref(body);
+}
+
+/* NULL: it cannot be read. */
+static json_t *read_about(const struct object_writer *writer, const char *verb)
+{
+    const struct invocation *invocation = writer->invocation;
+    json_t *args = json_pack("{s:s*}", "namespace", invocation->option[OPTION_namespace]),
+           *body = NULL;
+    const struct reading reading = {
+        .invocation = invocation, .request = {NULL, verb, args}, .key = writer->submit.plan.key};
+    const enum apm_err err = read_quietly(reading, &body, &(struct command_error){0});
+
+    json_decref(args);
+    return err == APM_OK ? body : NULL;
+}
+
+enum apm_err policy_warn_of_rotation(const struct object_writer *writer, const char *key,
+                                     bool is_own, struct command_error *ret_error)
+{
+    const struct invocation *invocation = writer->invocation;
+    json_t *body = read_about(writer, "parameters");
+    const uint64_t rules = json_u64(json_object_get(body, "parameters"), "rules_version");
+
+    json_decref(body);
+    if (rules < RULES_TYPES || (is_own && rules >= RULES_LASTING_SEATS))
+        return APM_OK;
+    body = read_about(writer, "namespaces");
+    const json_t *spaces = json_object_get(body, "namespaces");
+    struct rotation_check check = {key, is_own, .is_incomplete = spaces == NULL};
+    if (spaces == NULL)
+        check_namespace(&check, writer, invocation->option[OPTION_namespace]);
+    for (size_t i = 0; i < json_array_size(spaces); i++)
+        check_namespace(&check, writer, json_text(json_array_get(spaces, i), "name"));
+    json_decref(body);
+    if (check.is_incomplete)
+        (void)fputs("apm2: note: not all namespaces could be read; if the key is an approver of a "
+                    "policy there, the new key has no vote\n",
+                    stderr);
+    return check.ends_vote && confirm_has_person(invocation)
+               ? confirm(invocation, "A policy without enough approvers cannot be changed",
                          ret_error)
                : APM_OK;
 }

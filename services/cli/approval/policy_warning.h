@@ -1,14 +1,21 @@
 /*
- * policy_warning - what the revocation of a capability will do to the policies of its namespace.
+ * policy_warning - what the revocation of a capability or the rotation of a key will do to
+ * policies.
  */
 #ifndef APM2_POLICY_WARNING_H
 #define APM2_POLICY_WARNING_H
 
-#include "services/cli/line/say.h"
+#include "services/cli/object/object_write.h"
 
 /* Says whose votes end, and warns if fewer than k approvers remain. It fails only if somebody at a
  * terminal then declines: nothing else may keep a capability from being revoked. */
 WARN_UNUSED enum apm_err policy_warn_of_revocation(const struct invocation *invocation,
                                                    const char *id, struct command_error *ret_error);
+
+/* The same for a rotation of `key`, in hex, and for all namespaces that the signer may read. A vote
+ * ends with any rotation before rules 5, and under all rules with one that another key imposes. */
+WARN_UNUSED enum apm_err policy_warn_of_rotation(const struct object_writer *writer,
+                                                 const char *key, bool is_own,
+                                                 struct command_error *ret_error);
 
 #endif

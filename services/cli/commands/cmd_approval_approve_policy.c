@@ -49,7 +49,7 @@ static int approve_by_digest(const struct invocation *invocation)
     json_t *standing = NULL;
 
     if (has_option(invocation, OPTION_approver) || has_option(invocation, OPTION_need) ||
-        has_option(invocation, OPTION_expires))
+        has_option(invocation, OPTION_expires) || has_option(invocation, OPTION_group))
         return say_usage(invocation, "name the change either by --digest or by its options");
     if (parse_hash(invocation->option[OPTION_digest], "--digest", &digest, &error) != APM_OK)
         return say_error(invocation, &error);

@@ -3,7 +3,10 @@
 
 #include "common/platform/os/log.h"
 #include "common/platform/schema/definition_json.h"
+#include "common/pure/base/hash.h"
 #include "common/pure/schema/policy_capability.h"
+#include "services/cli/approval/policy_text.h"
+#include "services/cli/cluster/key_names.h"
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/cluster/reading.h"
 #include "services/cli/output/output_json.h"
@@ -55,6 +58,23 @@ static bool has_capability(const json_t *voting, const char *key, const char *pr
     return false;
 }
 
+/* The approvers as the validators see them now, as a new reference. NULL before rules 4. */
+static json_t *read_seats(struct survey *survey, const struct schema_row *row)
+{
+    json_t *args = json_pack("{s:s, s:s, s:s, s:b}", "namespace", row->space, "resource",
+                             row->prefix, "digest", hash_to_text(&row->digest).text, "standing", 1);
+    const struct reading reading = {.invocation = survey->source.invocation,
+                                    .request = {NULL, "definitions", args}};
+    json_t *body = NULL;
+
+    survey->error.err = read_quietly(reading, &body, &survey->error);
+    const json_t *version = json_array_get(json_object_get(body, "definitions"), 0);
+    json_t *seats = json_incref(json_object_get(json_object_get(version, "standing"), "approvers"));
+    json_decref(args);
+    json_decref(body);
+    return seats;
+}
+
 static void check_type(struct survey *survey, const struct schema_row *row)
 {
     struct definition *definition = NULL;
@@ -63,13 +83,16 @@ static void check_type(struct survey *survey, const struct schema_row *row)
     if (schema_source_definition(&survey->source, row, &definition, &survey->error) != APM_OK)
         return;
     const struct definition_approvers approvers = definition_approvers(definition);
+    json_t *seats = approvers.n_keys > 0 ? read_seats(survey, row) : NULL;
     for (uint32_t i = 0; i < approvers.n_keys; i++) {
         actor_key_text(&approvers.keys[i], key);
-        if (!has_capability(voting_in(survey, row->space), key, row->prefix))
+        const char *current = seats != NULL ? policy_current_key(json_array_get(seats, i)) : key;
+        if (!has_capability(voting_in(survey, row->space), current, row->prefix))
             (void)json_array_append_new(survey->found,
                                         json_pack("{s:s, s:s, s:s}", "namespace", row->space,
                                                   "prefix", row->prefix, "key", key));
     }
+    json_decref(seats);
     definition_free(definition);
 }
 
@@ -77,12 +100,18 @@ static void report(const struct invocation *invocation, json_t *found, struct co
 {
     static const char *const columns[] = {"namespace", "prefix", "key"};
     json_t *body = json_pack("{s:O}", "approvers", found);
+    struct key_namer namer = {.invocation = invocation};
 
+    for (size_t i = 0; i < json_array_size(found); i++)
+        (void)key_namer_add(&namer, json_array_get(found, i), "key");
+    key_namer_release(&namer);
     if (say_is_json(invocation))
         output_json(body);
     else if (json_array_size(found) > 0)
-        list_objects_table(
-            &(struct object_list){.columns = columns, .n_columns = N_ELEMENTS(columns)}, found);
+        list_objects_table(&(struct object_list){.columns = columns,
+                                                 .named = "key",
+                                                 .n_columns = N_ELEMENTS(columns)},
+                           found);
     else
         (void)printf("every approver has a capability to vote\n");
     json_decref(body);

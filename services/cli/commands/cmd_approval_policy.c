@@ -4,6 +4,8 @@
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/policy_command.h"
 #include "services/cli/approval/policy_grant.h"
+#include "services/cli/cluster/key_names.h"
+#include "services/cli/gateway/caller_votes.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/schema/schema_source.h"
@@ -81,6 +83,8 @@ static int show(const struct invocation *invocation)
             (void)printf("no policies; `apm2 help approval policy` says how to create one\n");
         for (size_t i = 0; !say_is_json(invocation) && i < json_array_size(policies); i++)
             policy_print(json_array_get(policies, i));
+        if (invocation->n_args > 0)
+            caller_votes_warn_of_policy(invocation, json_array_get(policies, 0));
     }
     json_decref(body);
     return say_error(invocation, &error);
@@ -97,9 +101,9 @@ static void ask_for_approval(const struct schema_change *change, struct command_
     char key[ACTOR_KEY_TEXT];
 
     command_hint(error,
-                 "%u of the present approvers run `apm2 approval approve-policy` with the same "
+                 "%u of the present approvers%s run `apm2 approval approve-policy` with the same "
                  "options and their own --key; then repeat this",
-                 need);
+                 need, schema_change_groups_note(change));
     if (say_is_json(invocation))
         return;
     (void)printf("%s %s%s --need %u", say_next(invocation, "apm2 approval approve-policy").text,
@@ -107,6 +111,10 @@ static void ask_for_approval(const struct schema_change *change, struct command_
     if (has_option(invocation, OPTION_expires))
         (void)printf(" --expires %llums", (unsigned long long)policy_expiry_ms(change->wanted));
     for (uint32_t i = 0; has_option(invocation, OPTION_approver) && i < wanted.n_keys; i++) {
+        const struct span group = definition_approver_group(change->wanted, i);
+        if (group.size > 0 &&
+            (i == 0 || !span_eq(group, definition_approver_group(change->wanted, i - 1))))
+            (void)printf(" --group %.*s", SCHEMA_NAME(group));
         actor_key_text(&wanted.keys[i], key);
         (void)printf(" --approver %s", key);
     }
@@ -123,6 +131,10 @@ static void report(const struct schema_change *change, json_t *granted)
         (void)json_object_update_missing_new(json, standing);
 
     (void)json_object_set_new(json, "changed", json_boolean(!change->is_unchanged));
+    struct key_namer namer = {.invocation = change->writer.invocation};
+    for (size_t i = 0; i < json_array_size(granted); i++)
+        (void)key_namer_add(&namer, json_array_get(granted, i), "subject");
+    key_namer_release(&namer);
     (void)json_object_set(json, "granted", granted);
     if (say_is_json(change->writer.invocation))
         output_json(json);
@@ -131,9 +143,11 @@ static void report(const struct schema_change *change, json_t *granted)
     for (size_t i = 0; !say_is_json(change->writer.invocation) && i < json_array_size(granted);
          i++) {
         const json_t *grant = json_array_get(granted, i);
-        (void)printf("granted the capability %s to %s\n", json_text(grant, "capability"),
-                     json_text(grant, "subject"));
+        (void)printf("granted the capability %s to %s%s\n", json_text(grant, "capability"),
+                     json_text(grant, "subject"),
+                     key_label_suffix(json_object_get(grant, "subject_name")).text);
     }
+    caller_votes_warn_of_policy(change->writer.invocation, json);
     json_decref(json);
 }
 
@@ -161,7 +175,7 @@ static int put_in_force(const struct invocation *invocation)
 int cmd_approval_policy(const struct invocation *invocation)
 {
     bool changes = has_option(invocation, OPTION_approver) || has_option(invocation, OPTION_need) ||
-                   has_option(invocation, OPTION_expires) ||
+                   has_option(invocation, OPTION_expires) || has_option(invocation, OPTION_group) ||
                    has_option(invocation, OPTION_requester) ||
                    has_option(invocation, OPTION_reinstate);
 

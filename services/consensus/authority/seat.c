@@ -6,6 +6,7 @@
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/object.h"
+#include "services/consensus/authority/member.h"
 
 static const struct key *key_of(const struct type_version *version, uint32_t i)
 {
@@ -34,13 +35,24 @@ static bool is_held(const struct authority *authority, uint32_t space,
            actor_answers_to(authority, capability->subject, key);
 }
 
-const struct approver_seat *seat_in_force(const struct type_version *version, uint32_t i)
+/* Returns the version that has the seat in force, and changes `*i` to its index there. */
+static const struct type_version *locate(const struct type_version *version, uint32_t *i)
 {
     const struct type_version *newest = version->type->newest;
     const uint32_t now =
-        version == newest ? i : definition_find_approver(newest->definition, key_of(version, i));
+        version == newest ? *i : definition_find_approver(newest->definition, key_of(version, *i));
 
-    return now != DEFINITION_UNKNOWN ? &newest->seats[now] : &version->seats[i];
+    if (now == DEFINITION_UNKNOWN)
+        return version;
+    *i = now;
+    return newest;
+}
+
+const struct approver_seat *seat_in_force(const struct type_version *version, uint32_t i)
+{
+    const struct type_version *home = locate(version, &i);
+
+    return &home->seats[i];
 }
 
 uint32_t seats_held(const struct authority *authority, const struct type_version *version,
@@ -51,12 +63,60 @@ uint32_t seats_held(const struct authority *authority, const struct type_version
     for (uint32_t i = 0, n = definition_approvers(version->definition).n_keys; i < n; i++) {
         if ((bits >> i & 1) == 0)
             continue;
-        const struct approver_seat *seat = seat_in_force(version, i);
+        uint32_t at = i;
+        const struct type_version *home = locate(version, &at);
+        const struct approver_seat *seat = &home->seats[at];
         if (seat->since <= revision &&
-            is_held(authority, version->type->space, seat, key_of(version, i)))
+            is_held(authority, version->type->space, seat, &home->holders[at]))
             held |= 1u << i;
     }
     return held;
+}
+
+/* ---- holders ---- */
+
+uint32_t seats_of_holder(const struct type_version *version, const struct key *key)
+{
+    uint32_t bits = 0;
+
+    for (uint32_t i = 0; i < version->n_seats; i++)
+        bits |= (uint32_t)key_eq(&version->holders[i], key) << i;
+    return bits;
+}
+
+uint32_t seat_choose(const struct authority *authority, const struct type_version *version,
+                     uint32_t bits)
+{
+    if (bits == 0)
+        return DEFINITION_UNKNOWN;
+    const bool has_choice = (bits & (bits - 1)) != 0;
+    const uint32_t held = has_choice ? seats_held(authority, version, bits, SEATS_NOW) : 0;
+    return (uint32_t)__builtin_ctz(held != 0 ? held : bits);
+}
+
+void seats_follow_rotation(struct authority *authority, const struct key *from,
+                           const struct key *to)
+{
+    for (uint32_t space = 0; space < authority->n_spaces; space++) {
+        const struct type_shelf *shelf = &authority->types->shelves[space];
+        for (uint32_t place = 0; place < shelf->n_versions; place++) {
+            struct type_version *version = shelf->versions[place];
+            for (uint32_t bits = seats_of_holder(version, from); bits != 0; bits &= bits - 1)
+                version->holders[__builtin_ctz(bits)] = *to;
+        }
+    }
+}
+
+void seats_follow_past_rotations(struct authority *authority)
+{
+    for (uint32_t space = 0; space < authority->n_spaces; space++) {
+        const struct type_shelf *shelf = &authority->types->shelves[space];
+        for (uint32_t place = 0; place < shelf->n_versions; place++) {
+            struct type_version *version = shelf->versions[place];
+            for (uint32_t i = 0; i < version->n_seats; i++)
+                version->holders[i] = *actor_current_key(authority, key_of(version, i));
+        }
+    }
 }
 
 /* ---- finding the capability ---- */
@@ -110,6 +170,18 @@ static struct approver_seat find_seat(const struct authority *authority, const s
     return best;
 }
 
+/* The seat of the last version that approver `i` continues: that of its key, or of its holder. */
+static uint32_t find_before(const struct type_version *version, uint32_t i)
+{
+    const struct type_version *older = version->older;
+
+    if (older == NULL || older->is_last)
+        return DEFINITION_UNKNOWN;
+    const uint32_t listed = definition_find_approver(older->definition, key_of(version, i));
+    const uint32_t bits = seats_of_holder(older, &version->holders[i]);
+    return listed != DEFINITION_UNKNOWN || bits == 0 ? listed : (uint32_t)__builtin_ctz(bits);
+}
+
 void seats_assign(const struct act *act, struct type_version *version)
 {
     const struct type_version *older = version->older;
@@ -117,15 +189,15 @@ void seats_assign(const struct act *act, struct type_version *version)
     if (act->authority->rules < RULES_TEAMS)
         return;
     for (uint32_t i = 0; i < definition_approvers(version->definition).n_keys; i++) {
-        const uint32_t before =
-            older != NULL && !older->is_last
-                ? definition_find_approver(older->definition, key_of(version, i))
-                : DEFINITION_UNKNOWN;
+        if (act->authority->rules >= RULES_LASTING_SEATS)
+            version->holders[i] = *actor_current_key(act->authority, key_of(version, i));
+        const uint32_t before = find_before(version, i);
         if (before != DEFINITION_UNKNOWN) {
             version->seats[i] = older->seats[before];
+            version->holders[i] = older->holders[before];
             continue;
         }
-        version->seats[i] = find_seat(act->authority, version->type, key_of(version, i));
+        version->seats[i] = find_seat(act->authority, version->type, &version->holders[i]);
         version->seats[i].since = object_revision(act->authority, act->number);
     }
 }
@@ -155,18 +227,15 @@ bool seat_is_owner(const struct act *act, struct span name)
 
 /* Only an owner moves a seat to another capability, or a revoked approver could seat itself again.
  */
-static void offer(const struct act *act, struct type *type, uint32_t slot, bool is_by_owner)
+static void offer(const struct act *act, struct type *type, uint32_t i, uint32_t slot,
+                  bool is_by_owner)
 {
     const struct authority *authority = act->authority;
     const struct key *key = &authority->capabilities[slot].subject_key;
-    const uint32_t i = definition_find_approver(type->newest->definition, key);
-
-    if (i == DEFINITION_UNKNOWN)
-        return;
     struct approver_seat *seat = &type->newest->seats[i], offered = seat_on(authority, type, slot);
     const bool has_capability = seat->kind >= SEAT_OF_CAPABILITY;
     const bool is_vacant = has_capability && !is_held(authority, type->space, seat, key);
-    if (has_capability && !is_by_owner)
+    if (has_capability && !(is_by_owner && member_may_govern(act, type)))
         return;
     if (is_vacant ? seat->kind == SEAT_OF_POLICY &&
                         authority->capabilities[slot].prefix_size != type->prefix_size
@@ -192,9 +261,13 @@ void seats_note_grant(const struct act *act, struct span id)
         return;
     /* No prefix begins with a blank, so only a capability for all names covers that. */
     const bool is_by_owner = seat_is_owner(act, prefix.size > 0 ? prefix : span_of(" ", 1));
-    for (uint32_t i = 0; i < shelf->n_types; i++)
-        if (covers(prefix, shelf->types[i]))
-            offer(act, shelf->types[i], slot, is_by_owner);
+    for (uint32_t i = 0; i < shelf->n_types; i++) {
+        struct type *type = shelf->types[i];
+        uint32_t bits =
+            covers(prefix, type) ? seats_of_holder(type->newest, &capability->subject_key) : 0;
+        for (; bits != 0; bits &= bits - 1)
+            offer(act, type, (uint32_t)__builtin_ctz(bits), slot, is_by_owner);
+    }
 }
 
 void seat_note_use(const struct act *act, struct type *type, uint32_t i)
@@ -204,6 +277,6 @@ void seat_note_use(const struct act *act, struct type *type, uint32_t i)
 
     if (act->authority->rules < RULES_TEAMS || seat->kind != SEAT_LISTED)
         return;
-    *seat = find_seat(act->authority, type, key_of(type->newest, i));
+    *seat = find_seat(act->authority, type, &type->newest->holders[i]);
     seat->since = since;
 }

@@ -1,6 +1,7 @@
 /* An outcome is one byte. This adds what the sender of a rejected step needs to know. */
 #include <stdio.h>
 
+#include "common/pure/schema/approval_name.h"
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/step_admit.h"
 #include "services/consensus/authority/type_query.h"
@@ -69,6 +70,12 @@ static bool explain_step(const struct authority *authority, uint32_t space,
         return right.size > 0 && snprintf(ret_text, STEP_NOTE_BYTES_MAX,
                                           "the step needs the right %.*s", SCHEMA_NAME(right)) > 0;
     }
+    if (code == OUTCOME_STEP_NOT_CREATOR && approval_name_has_form(step.envelope.resource) &&
+        (definition_step(step.named, step.named_number).from & DEFINITION_BIT(DEFINITION_NONE)) !=
+            0)
+        return snprintf(ret_text, STEP_NOTE_BYTES_MAX,
+                        "an id of this form belongs to the requester and content that it is "
+                        "derived from") > 0;
     bool is_about_state = code == OUTCOME_STEP_WRONG_STATE || code == OUTCOME_STEP_WRONG_TARGET ||
                           code == OUTCOME_VOTE_TOO_LATE;
     if (!is_about_state || !tell_state(authority, space, step.envelope.resource, ret_text))

@@ -1,10 +1,12 @@
 #include "services/consensus/authority/step_take.h"
 
+#include "common/pure/schema/approval_name.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/step_lapse.h"
 #include "services/consensus/authority/step_vote.h"
 #include "services/consensus/authority/seat.h"
+#include "services/consensus/authority/member.h"
 
 /* A step on its way through the checks. */
 struct taking {
@@ -64,6 +66,28 @@ enum outcome step_prepare(const struct act *act, const struct admit_step *step,
 
 /* ---- checks ---- */
 
+static bool is_leased_to_other_member(const struct act *act, uint32_t slot)
+{
+    const uint32_t lease =
+        lease_find_id(act->authority, &act->authority->objects.all[slot].lease_id);
+
+    return lease != SLOT_NONE && !member_may_step_on(act, &act->authority->leases[lease]);
+}
+
+/* A validator sees each request before it is ordered, so its member could take the id first. */
+static bool takes_foreign_id(const struct taking *taking)
+{
+    const struct act *act = taking->act;
+    const struct span name = taking->envelope->resource;
+
+    if (taking->version->n_seats == 0 || !member_space_is_joint(act->authority, act->space) ||
+        !approval_name_has_form(name))
+        return false;
+    const struct hash digest =
+        approval_digest(&act->authority->actors[act->actor].key, step_data(taking->envelope));
+    return !approval_name_is_bound(name, &digest);
+}
+
 static enum outcome check_start(struct taking *taking)
 {
     const struct act *act = taking->act;
@@ -75,9 +99,14 @@ static enum outcome check_start(struct taking *taking)
         return OUTCOME_STEP_WRONG_STATE;
     if (slot == SLOT_NONE && definition_is_retired(taking->version->definition))
         return OUTCOME_TYPE_RETIRED;
-    if (taking->rule.is_creator_only && slot != SLOT_NONE &&
-        !actor_answers_to(act->authority, act->actor, &typed_at(act->authority, slot)->creator))
+    if (slot == SLOT_NONE && takes_foreign_id(taking))
         return OUTCOME_STEP_NOT_CREATOR;
+    if (taking->rule.is_creator_only && slot != SLOT_NONE &&
+        !actor_answers_to(act->authority, act->actor,
+                          typed_current_creator(act->authority, typed_at(act->authority, slot))))
+        return OUTCOME_STEP_NOT_CREATOR;
+    if (slot != SLOT_NONE && is_leased_to_other_member(act, slot))
+        return OUTCOME_LEASE_NOT_HOLDER;
     return OUTCOME_APPLIED;
 }
 
@@ -175,11 +204,13 @@ static void change_entry(const struct taking *taking)
 {
     struct authority *authority = taking->act->authority;
     const struct key *signer = &authority->actors[taking->act->actor].key;
+    const struct actor_ref actor = actor_ref_of(authority, taking->act->actor);
     uint64_t revision = object_revision(authority, taking->act->number);
     struct typed *typed = typed_at(authority, taking->plan->slot);
 
     if (taking->from == DEFINITION_NONE) {
-        *typed = (struct typed){.version = taking->version, .creator = *signer};
+        *typed =
+            (struct typed){.version = taking->version, .creator = *signer, .creator_actor = actor};
         taking->version->type->n_objects++;
     }
     if (taking->rule.needs_approval) {
@@ -188,7 +219,7 @@ static void change_entry(const struct taking *taking)
         typed->no = taking->tally.no;
         if (taking->envelope->vote == STEP_VOTE_YES)
             seat_note_use(taking->act, taking->version->type,
-                          definition_find_approver(taking->version->definition, signer));
+                          voter_of(taking->act, taking->version).index);
         if (taking->stays)
             vote_reopen(authority, typed);
     }
@@ -196,8 +227,10 @@ static void change_entry(const struct taking *taking)
         typed_enter(authority, typed, taking->to, taking->envelope->ttl_ms);
 
     bool is_changed = !taking->stays || taking->rule.stores_payload;
-    if (is_changed && !taking->rule.needs_approval)
+    if (is_changed && !taking->rule.needs_approval) {
         typed->requester = *signer;
+        typed->requester_actor = actor;
+    }
     /* A decision can lead to a second vote, which begins afresh. */
     if (is_changed && (!taking->rule.needs_approval ||
                        definition_takes_votes(taking->version->definition, taking->to)))

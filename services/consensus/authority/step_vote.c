@@ -4,25 +4,20 @@
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/seat.h"
 #include "common/pure/governance/rules.h"
+#include "services/consensus/authority/member.h"
 
-static uint32_t count(uint32_t bits)
+struct voter voter_of(const struct act *act, const struct type_version *version)
 {
-    return (uint32_t)__builtin_popcount(bits);
-}
+    const struct authority *authority = act->authority;
+    const struct actor *actor = &authority->actors[act->actor];
+    const uint32_t own = seats_of_holder(version, &actor->key);
+    struct voter voter = {seat_choose(authority, version, own), own};
 
-struct voter voter_of(const struct act *act, const struct definition *definition)
-{
-    const struct definition_approvers approvers = definition_approvers(definition);
-    const struct actor *actor = &act->authority->actors[act->actor];
-    struct voter voter = {DEFINITION_UNKNOWN, 0};
-
-    for (uint32_t i = 0; i < approvers.n_keys; i++) {
-        if (key_eq(&approvers.keys[i], &actor->key))
-            voter.index = i;
-        if (voter.index == i || (actor->older != SLOT_NONE &&
-                                 actor_answers_to(act->authority, act->actor, &approvers.keys[i])))
+    if (authority->rules >= RULES_LASTING_SEATS || actor->older == SLOT_NONE)
+        return voter;
+    for (uint32_t i = 0; i < version->n_seats; i++)
+        if (actor_answers_to(authority, act->actor, &version->holders[i]))
             voter.own |= 1u << i;
-    }
     return voter;
 }
 
@@ -82,30 +77,68 @@ void vote_begin_request(struct typed *typed, uint64_t revision)
     typed->yes = typed->no = 0;
 }
 
+/* The seats that cannot vote on the request, because it is their own. */
+static uint32_t requesting_seats(const struct authority *authority, const struct typed *typed)
+{
+    const struct type_version *version = typed->version->type->newest;
+    const struct key *listed = definition_approvers(version->definition).keys;
+    uint32_t bits = 0;
+
+    for (uint32_t i = 0; i < version->n_seats; i++)
+        if (key_eq(&listed[i], &typed->creator) || key_eq(&listed[i], &typed->requester))
+            bits |= 1u << i;
+    if (authority->rules < RULES_LASTING_SEATS)
+        return bits;
+    return bits | seats_of_holder(version, typed_current_creator(authority, typed)) |
+           seats_of_holder(version,
+                           actor_ref_key(authority, typed->requester_actor, &typed->requester));
+}
+
+static bool is_own_request(const struct act *act, const struct typed *typed, struct voter voter)
+{
+    if (act->authority->rules >= RULES_LASTING_SEATS)
+        return (requesting_seats(act->authority, typed) & voter.own) != 0;
+    return actor_answers_to(act->authority, act->actor, &typed->creator) ||
+           actor_answers_to(act->authority, act->actor, &typed->requester);
+}
+
+/* The seats whose yes the request has or could still get, one for each holder. */
+static uint32_t seats_in_reach(const struct authority *authority, const struct typed *typed,
+                               const struct tally *tally)
+{
+    const struct type_version *version = typed->version->type->newest;
+    const uint32_t barred = tally->no | requesting_seats(authority, typed);
+    uint32_t held = seats_held(authority, version, SEATS_ALL, SEATS_NOW), in_reach = 0;
+
+    while (held != 0) {
+        const uint32_t first = (uint32_t)__builtin_ctz(held);
+        const uint32_t own = seats_of_holder(version, &version->holders[first]);
+        if ((own & barred) == 0)
+            in_reach |= (own & tally->yes) != 0 ? own & tally->yes : 1u << first;
+        held &= ~own;
+    }
+    return in_reach;
+}
+
 /* A request is denied as soon as too few are left who could still approve it. */
 static enum vote_result result_of(const struct authority *authority, const struct typed *typed,
                                   const struct tally *tally)
 {
-    const struct definition_approvers approvers = definition_approvers(typed_definition(typed));
-    uint32_t n_left = 0;
+    const struct definition *definition = typed_definition(typed);
+    const uint32_t need = definition_approvers(definition).need;
 
-    if (count(tally->yes) >= approvers.need)
+    if (definition_count_groups(definition, tally->yes) >= need)
         return VOTE_APPROVED;
-    if (tally->no == 0)
-        return VOTE_OPEN;
-    const uint32_t left = seats_held(authority, typed->version->type->newest,
-                                     SEATS_ALL & ~(uint32_t)tally->no, SEATS_NOW);
-    for (uint32_t i = 0; i < approvers.n_keys; i++)
-        n_left += (left >> i & 1) != 0 && !key_eq(&approvers.keys[i], &typed->creator) &&
-                  !key_eq(&approvers.keys[i], &typed->requester);
-    return n_left < approvers.need ? VOTE_DENIED : VOTE_OPEN;
+    if (tally->no != 0 &&
+        definition_count_groups(definition, seats_in_reach(authority, typed, tally)) < need)
+        return VOTE_DENIED;
+    return VOTE_OPEN;
 }
 
 /* Of an approved request, which keeps its votes when the approvers change. */
 static bool rests_on_signer(const struct act *act, const struct typed *typed)
 {
-    return typed->voted_by != NULL &&
-           (voter_of(act, typed->voted_by->definition).own & typed->yes) != 0;
+    return typed->voted_by != NULL && (voter_of(act, typed->voted_by).own & typed->yes) != 0;
 }
 
 static enum outcome judge_on_approved(const struct act *act, const struct typed *typed,
@@ -125,11 +158,13 @@ static enum outcome judge_on_pending(const struct act *act, uint32_t slot, enum 
 
     if (vote == STEP_VOTE_CANCEL)
         return OUTCOME_STEP_WRONG_STATE;
-    if (actor_answers_to(authority, act->actor, &typed->creator) ||
-        actor_answers_to(authority, act->actor, &typed->requester))
+    if (is_own_request(act, typed, voter))
         return OUTCOME_VOTE_OWN_REQUEST;
     if (vote == STEP_VOTE_RETRACT)
         return (tally.yes & voter.own) != 0 ? OUTCOME_APPLIED : OUTCOME_VOTE_NO_YES;
+    if (vote == STEP_VOTE_YES &&
+        (tally.yes & definition_group_bits(typed_definition(typed), voter.index)) != 0)
+        return OUTCOME_VOTE_REPEATED;
     const bool replaces_yes = vote == STEP_VOTE_NO && authority->rules >= RULES_TEAMS;
     return (((replaces_yes ? 0u : tally.yes) | tally.no) & voter.own) != 0 ? OUTCOME_VOTE_REPEATED
                                                                            : OUTCOME_APPLIED;
@@ -144,8 +179,9 @@ enum outcome vote_judge(const struct act *act, const struct step_envelope *envel
 
     if (type == NULL) /* it is retired, and its last object has just lapsed */
         return OUTCOME_VOTE_TOO_LATE;
-    const struct voter voter = voter_of(act, type->newest->definition);
-    const bool is_owner = vote == STEP_VOTE_CANCEL && seat_is_owner(act, type_prefix(type));
+    const struct voter voter = voter_of(act, type->newest);
+    const bool is_owner = vote == STEP_VOTE_CANCEL && seat_is_owner(act, type_prefix(type)) &&
+                          member_may_govern(act, type);
     enum outcome outcome = is_owner ? OUTCOME_APPLIED : voter_judge(act, type, voter);
     if (outcome != OUTCOME_APPLIED)
         return outcome;

@@ -1,15 +1,18 @@
 /*
  * step_vote - approvals by k of n: whose vote counts, and the record of the result.
  *
- * Pure; private to this directory. Approvers are exact keys. A rotation passes no vote on, because
- * an actor above can force one. But a key that its owner has replaced still counts against its
- * successor, which can neither vote on that key's request nor repeat its vote.
+ * Pure; private to this directory. The holder of a seat votes (seat.h), and only once if it holds
+ * several. Before rules 5 that is exactly the listed key. Even then, a key that its owner has
+ * replaced counts against its successor, which can neither vote on its request nor repeat its vote.
  *
  * Votes belong to one request: the object as it was when it entered its state or got its value.
  * They no longer count once a new version has changed the approvers or k.
  *
  * Under rules 4 a yes counts only while its voter keeps its seat (seat.h), and can be taken back.
  * An approved request that falls below k before its use is pending again. A no is final.
+ *
+ * A group of approvers has one yes, which any of its keys may give. So the number of yes votes in a
+ * record or a proof is the number of groups, also for a reader that knows nothing of groups.
  */
 #ifndef APM2_AUTHORITY_STEP_VOTE_H
 #define APM2_AUTHORITY_STEP_VOTE_H
@@ -19,11 +22,11 @@
 
 /* The act's signer among a definition's approvers. */
 struct voter {
-    uint32_t index; /* DEFINITION_UNKNOWN: its key is not listed */
-    uint32_t own;   /* a bit for its key, and for each listed key that it has replaced */
+    uint32_t index; /* DEFINITION_UNKNOWN: it holds no seat */
+    uint32_t own;   /* a bit for each of its seats, and for each listed key that it has replaced */
 };
 
-struct voter voter_of(const struct act *act, const struct definition *definition);
+struct voter voter_of(const struct act *act, const struct type_version *version);
 /* APPLIED, VOTE_NOT_APPROVER or VOTE_REVOKED. */
 enum outcome voter_judge(const struct act *act, const struct type *type, struct voter voter);
 

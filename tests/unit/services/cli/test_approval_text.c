@@ -75,10 +75,10 @@ START_TEST(an_id_fits_one_requester_and_content)
     char name[APPROVAL_NAME_DIGITS + 1], again[APPROVAL_NAME_DIGITS + 1];
 
     approval_name(&digest, log_text("r1"), name);
-    ck_assert(approval_name_is_bound(name, &digest));
-    ck_assert(!approval_name_is_bound(name, &of_bob));
-    ck_assert(!approval_name_is_bound(name, &of_more));
-    ck_assert(!approval_name_is_bound(name + 1, &digest));
+    ck_assert(approval_name_is_bound(log_text(name), &digest));
+    ck_assert(!approval_name_is_bound(log_text(name), &of_bob));
+    ck_assert(!approval_name_is_bound(log_text(name), &of_more));
+    ck_assert(!approval_name_is_bound(log_text(name + 1), &digest));
     approval_name(&digest, log_text("r1"), again);
     ck_assert_str_eq(name, again);
     approval_name(&digest, log_text("r2"), again);

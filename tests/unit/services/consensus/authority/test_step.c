@@ -380,7 +380,7 @@ START_TEST(requests_and_approvals_expire)
 }
 END_TEST
 
-START_TEST(a_rotation_gives_nobody_a_vote)
+START_TEST(a_rotation_gives_nobody_a_second_vote)
 {
     struct world *world = world_of_requests();
 
@@ -393,7 +393,7 @@ START_TEST(a_rotation_gives_nobody_a_vote)
     EXPECT(rotate(world, 3, 8), APPLIED);
     EXPECT(vote(world, 8, "s/1", true), VOTE_REPEATED);
     EXPECT(rotate(world, 4, 9), APPLIED);
-    EXPECT(vote(world, 9, "s/1", true), VOTE_NOT_APPROVER);
+    EXPECT(vote(world, 9, "s/1", true), APPLIED);
     EXPECT(vote(world, 4, "s/1", true), KEY_ROTATED_AWAY);
 }
 END_TEST
@@ -555,7 +555,7 @@ UNIT_MAIN("step", NULL, worlds_end, {
     tcase_add_test(tc, a_changed_request_loses_its_votes);
     tcase_add_test(tc, a_request_is_denied_when_it_can_no_longer_pass);
     tcase_add_test(tc, requests_and_approvals_expire);
-    tcase_add_test(tc, a_rotation_gives_nobody_a_vote);
+    tcase_add_test(tc, a_rotation_gives_nobody_a_second_vote);
     tcase_add_test(tc, a_new_version_needs_the_present_k);
     tcase_add_test(tc, a_damaged_entry_is_refused_or_harmless);
     tcase_add_loop_test(tc, watchers_and_restored_states_follow_random_steps, 0, 4);
