@@ -1,9 +1,10 @@
 #include <stdio.h>
 
 #include "services/cli/cluster/list_objects.h"
+#include "services/cli/lease/lease_columns.h"
 
-static const char *const columns[] = {"resource",  "holder",     "state",
-                                      "issued_ms", "expires_ms", "token"};
+static const char *const columns[] = {
+    "resource", "holder", "state", "issued_ms", "expires_ms", "token", LEASE_PARTY_COLUMNS};
 
 static void print_queue(const json_t *body)
 {
@@ -27,7 +28,9 @@ int cmd_lease_get(const struct invocation *invocation)
                                                           .filter = invocation->args[0],
                                                           .absence = "is not leased",
                                                           .columns = columns,
-                                                          .n_columns = N_ELEMENTS(columns),
+                                                          .named = lease_columns_named(invocation),
+                                                          .n_columns = lease_columns_shown(
+                                                              invocation, N_ELEMENTS(columns)),
                                                           .flag = "queue",
                                                           .print_more = print_queue});
 }

@@ -2,11 +2,12 @@
 #include <unistd.h>
 
 #include "services/cli/cluster/list_objects.h"
+#include "services/cli/lease/lease_columns.h"
 #include "services/cli/lease/lease_selection.h"
 #include "services/cli/line/parse_value.h"
 
 static const char *const columns[] = {"resource",   "holder",     "state", "issued_ms",
-                                      "expires_ms", "capability", "token"};
+                                      "expires_ms", "capability", "token", LEASE_PARTY_COLUMNS};
 
 int cmd_lease_list(const struct invocation *invocation)
 {
@@ -16,14 +17,17 @@ int cmd_lease_list(const struct invocation *invocation)
         .hides_sessions = isatty(STDOUT_FILENO) == 1 && !say_is_json(invocation) &&
                           !has_option(invocation, OPTION_all),
     };
-    int code = list_objects(invocation, &(struct object_list){.verb = "leases",
-                                                              .prefix = selection.prefix,
-                                                              .columns = columns,
-                                                              .n_columns = N_ELEMENTS(columns),
-                                                              .keeps = lease_selection_keeps,
-                                                              .context = &selection,
-                                                              .sort_key = lease_selection_sort_key,
-                                                              .sorts_json = true});
+    int code = list_objects(
+        invocation,
+        &(struct object_list){.verb = "leases",
+                              .prefix = selection.prefix,
+                              .columns = columns,
+                              .named = lease_columns_named(invocation),
+                              .n_columns = lease_columns_shown(invocation, N_ELEMENTS(columns)),
+                              .keeps = lease_selection_keeps,
+                              .context = &selection,
+                              .sort_key = lease_selection_sort_key,
+                              .sorts_json = true});
     const size_t n_hidden = selection.n_hidden;
 
     if (code == 0 && n_hidden > 0)

@@ -6,9 +6,14 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/base/ssh_key.h"
 #include "services/cli/cluster/key_names.h"
 #include "services/cli/line/definition_flags.h"
 #include "services/cli/submit/actor_key.h"
+#include "services/cli/submit/capability_payload.h"
+#include "services/cli/submit/full_table.h"
+#include "services/cli/submit/grantee.h"
+#include "services/cli/submit/submit_input.h"
 
 enum apm_err key_naming_give(struct object_writer *writer, const struct key *key, struct span name,
                              struct command_error *ret_error)
@@ -27,7 +32,8 @@ enum apm_err key_naming_give(struct object_writer *writer, const struct key *key
         command_hint(ret_error, "names need version 4 of the rules: apm2 governance parameters");
     else if (writer->code == OUTCOME_NAME_NOT_ALLOWED)
         command_hint(ret_error,
-                     "no key names itself; have the namespace's owner run `apm2 key name %s NAME`",
+                     "no key names itself; have its grantor or the namespace's owner run `apm2 key "
+                     "name %s NAME`",
                      subject);
     return err;
 }
@@ -41,13 +47,17 @@ static void warn(const struct command_error *error)
 /* "keys/ann.lee.pub.pem" gives "ann.lee". Empty: the text names no such file. */
 static struct span stem_of(const char *path)
 {
-    static const char *const endings[] = {".pem", ".pub", ".key"};
+    static const char *const endings[] = {".pem", ".pub", ".key", ".keys"};
     const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
     size_t size = strlen(name);
 
-    for (size_t i = 0; i < N_ELEMENTS(endings); i++)
-        if (size > 4 && strncmp(name + size - 4, endings[i], 4) == 0)
-            size -= 4;
+    if (ssh_key_is_in(log_text(path))) /* its comment may look like a file's name */
+        return span_of(name, 0);
+    for (size_t i = 0; i < N_ELEMENTS(endings); i++) {
+        const size_t n = strlen(endings[i]);
+        if (size > n && strncmp(name + size - n, endings[i], n) == 0)
+            size -= n;
+    }
     return span_of(name, size < strlen(name) ? size : 0);
 }
 
@@ -89,25 +99,53 @@ void key_naming_of_options(struct object_writer *writer)
     json_decref(names);
 }
 
-int key_naming_grant(const struct invocation *invocation, const char *type, json_t *payload)
+static int submit_grant(const struct invocation *invocation, json_t *payload,
+                        struct grantee *grantee)
+{
+    const char *parent = invocation->option[OPTION_parent],
+               *space = invocation->option[OPTION_namespace];
+    const char *type = parent != NULL ? "CapabilityDelegated" : "CapabilityGranted";
+    struct command_error error = {0};
+    struct submit_session session;
+    struct batches batches = {0};
+
+    if (parent != NULL)
+        (void)json_object_set_new(payload, "from", json_string(parent));
+    if (submit_session_open(invocation, &session, &error) != APM_OK)
+        return say_error(invocation, &error);
+    const struct grantor grantor = {invocation, &session, space != NULL ? space : NAMESPACE_KERNEL};
+    const int code = grantee_submit(grantee, &grantor, payload, &batches, &error) == APM_OK
+                         ? submit_report_event(invocation, type, &session, batches.list)
+                         : say_error(invocation, &error);
+    submit_say_request(invocation, &session, batches.list);
+    submit_session_close(&session);
+    batches_release(&batches);
+    return code;
+}
+
+int key_naming_grant(const struct invocation *invocation)
 {
     const struct span name =
         log_text(has_option(invocation, OPTION_name) ? invocation->option[OPTION_name] : "");
     struct command_error error = {0};
+    struct grantee grantee = {.consent.member = {""}};
     struct object_writer writer;
-    struct key key;
+    json_t *payload = NULL;
 
-    if (named_key_check(name, &error) != APM_OK ||
-        actor_key_read(json_string_value(json_object_get(payload, "subject")), "--grantee", &key,
-                       &error) != APM_OK) {
-        json_decref(payload);
-        return say_error(invocation, &error);
+    const bool is_read = capability_payload(invocation, &payload, &grantee, &error) == APM_OK &&
+                         named_key_check(name, &error) == APM_OK;
+    int code =
+        is_read ? submit_grant(invocation, payload, &grantee) : say_error(invocation, &error);
+    const struct key key = grantee.pair.public_key;
+    sign_pair_wipe(&grantee.pair);
+    json_decref(payload);
+    if (code == 0 && name.size > 0) {
+        if (object_writer_open(invocation, &writer, &error) != APM_OK ||
+            key_naming_give(&writer, &key, name, &error) != APM_OK)
+            warn(&error);
+        code = object_writer_close(&writer, &(struct command_error){0});
     }
-    const int code = submit_one_event(invocation, type, payload);
-    if (code != 0 || name.size == 0)
-        return code;
-    if (object_writer_open(invocation, &writer, &error) != APM_OK ||
-        key_naming_give(&writer, &key, name, &error) != APM_OK)
-        warn(&error);
-    return object_writer_close(&writer, &(struct command_error){0});
+    if (code == 0)
+        full_table_warn(invocation);
+    return code;
 }

@@ -14,8 +14,7 @@ WARN_UNUSED enum apm_err key_naming_give(struct object_writer *writer, const str
  * command's main work is done by then, so a failure is only a warning. */
 void key_naming_of_options(struct object_writer *writer);
 
-/* Submits a grant, and then gives --name to --grantee. Consumes the payload; returns the exit code.
- */
-int key_naming_grant(const struct invocation *invocation, const char *type, json_t *payload);
+/* Submits the command line's grant, and then gives --name to --grantee. Returns the exit code. */
+int key_naming_grant(const struct invocation *invocation);
 
 #endif

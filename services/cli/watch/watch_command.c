@@ -90,12 +90,19 @@ static void print_line(struct run *run, const char *line)
 
 static char *line_of(struct run *run, struct apm2_item item)
 {
-    char *signed_json =
-        run->command->names_signers ? watch_signers_add(&run->signers, &item) : NULL;
+    char *signed_json = NULL;
 
+    /* Names take another read, which would delay a program that only follows the ledger. */
+    if (run->command->names_signers)
+        signed_json = watch_signers_add(&run->signers, &item);
+    else if (has_option(run->invocation, OPTION_party) ||
+             (!say_is_json(run->invocation) && strstr(item.json, "\"subject\"") != NULL))
+        signed_json = watch_signers_name(&run->signers, &item);
     if (signed_json != NULL)
         item.json = signed_json;
-    char *line = say_is_json(run->invocation) ? mem_strdup(item.json) : watch_text(&item);
+    char *line = say_is_json(run->invocation)
+                     ? mem_strdup(item.json)
+                     : watch_text(&item, has_option(run->invocation, OPTION_party));
     free(signed_json);
     return line;
 }
@@ -348,8 +355,8 @@ int watch_command_run(const struct invocation *invocation, const struct watch_co
         .resource = command->resource,
         .prefix = command->prefix,
         .from = from != NULL ? from : command->from,
-        .ends_at_newest = (invocation->command->options & OPT(follow)) != 0 &&
-                          !has_option(invocation, OPTION_follow),
+        .ends_at_newest =
+            invocation->command->options(OPTION_follow) && !has_option(invocation, OPTION_follow),
         .is_stale = has_option(invocation, OPTION_stale),
     };
     struct read_session reading = {.session = NULL};

@@ -1,10 +1,43 @@
 #include "services/cli/watch/watch_signers.h"
 
 #include "common/platform/json/json_show.h"
+#include "common/platform/os/clock.h"
 #include "common/platform/schema/step_json.h"
 #include "services/cli/cluster/key_names.h"
 #include "services/cli/output/output_text.h"
 #include "services/libapm2/apm2_command.h"
+
+/* A watch may run for months, and its filter may hide the events that change names. */
+#define NAMES_AGE_MAX_MS 10000u
+
+/* Has the names read again if they may be too old for this item. */
+static struct key_namer *namer_for(struct watch_signers *signers, const json_t *item)
+{
+    const char *type = json_text(item, "type");
+    const bool renames = strcmp(type, "KeyNamed") == 0 || strcmp(type, "KeyRotated") == 0;
+    const uint64_t now_ms = clock_wall_ms();
+    const bool is_recent = json_u64(item, "time_ms") + NAMES_AGE_MAX_MS > signers->named_ms;
+
+    if (is_recent && (renames || now_ms - signers->named_ms > NAMES_AGE_MAX_MS)) {
+        key_namer_release(&signers->namer);
+        signers->named_ms = now_ms;
+    }
+    signers->namer.invocation = signers->invocation;
+    return &signers->namer;
+}
+
+char *watch_signers_name(struct watch_signers *signers, const struct apm2_item *item)
+{
+    json_t *json = json_loads(item->json, JSON_ALLOW_NUL, NULL);
+    struct key_namer *namer = namer_for(signers, json);
+    const size_t n_members = json_object_size(json);
+
+    key_namer_add_to_record(namer, json);
+    (void)key_namer_add(namer, json, "issuer");
+    char *text = json_object_size(json) > n_members ? json_show(json, JSON_COMPACT) : NULL;
+    json_decref(json);
+    return text;
+}
 
 static bool begin(struct watch_signers *signers, const struct apm2_item *change)
 {
@@ -18,7 +51,6 @@ static bool begin(struct watch_signers *signers, const struct apm2_item *change)
         .is_stale = has_option(signers->invocation, OPTION_stale)};
 
     (void)snprintf(from, sizeof(from), "%llu", (unsigned long long)change->seq);
-    signers->names = key_names_read(signers->invocation);
     return apm2_watch_records(signers->session, &options, &signers->records, NULL);
 }
 
@@ -27,7 +59,7 @@ static json_t *record_of(struct watch_signers *signers, const struct apm2_item *
 {
     const struct apm2_item *item = NULL;
 
-    if (signers->names == NULL)
+    if (signers->records == NULL && !signers->has_failed)
         signers->has_failed = !begin(signers, change);
     while (!signers->has_failed) {
         signers->has_failed =
@@ -54,8 +86,7 @@ char *watch_signers_add(struct watch_signers *signers, const struct apm2_item *c
         json, "vote",
         json_object_get(json_object_get(json_object_get(record, "event"), "payload"), "vote"));
     (void)json_object_set(json, "signer", json_object_get(record, "actor"));
-    (void)json_object_set(json, "signer_name",
-                          json_object_get(signers->names, json_text(record, "actor")));
+    (void)key_namer_add(namer_for(signers, json), json, "signer");
     char *text = json_show(json, JSON_COMPACT);
     json_decref(record);
     json_decref(json);
@@ -65,5 +96,5 @@ char *watch_signers_add(struct watch_signers *signers, const struct apm2_item *c
 void watch_signers_release(struct watch_signers *signers)
 {
     apm2_watch_close(&signers->records);
-    json_decref(signers->names);
+    key_namer_release(&signers->namer);
 }

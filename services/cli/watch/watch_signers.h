@@ -1,14 +1,14 @@
 /*
- * watch_signers - who made each change of an object, and by which step.
+ * watch_signers - the names of the keys in a watch, and who made each change of an object.
  *
- * A change does not tell that, so a second watch reads the object's records alongside.
+ * A change does not tell its signer, so a second watch reads the object's records alongside.
  */
 #ifndef APM2_WATCH_SIGNERS_H
 #define APM2_WATCH_SIGNERS_H
 
 #include <jansson.h>
 
-#include "services/cli/line/command.h"
+#include "services/cli/cluster/key_names.h"
 #include "services/libapm2/apm2.h"
 
 /* The caller sets the first three members, and zeroes the rest. */
@@ -18,12 +18,16 @@ struct watch_signers {
     uint64_t timeout_ms;
 
     struct apm2_watch *records;
-    json_t *names;
+    struct key_namer namer;
+    uint64_t named_ms; /* the wall time at which the namer last forgot its names */
     bool has_failed;
 };
 
 /* The item's JSON with "step", "signer" and "signer_name" where it has them. Free the text. */
 char *watch_signers_add(struct watch_signers *signers, const struct apm2_item *change);
+/* The JSON of a record or a lease's change with the names of its keys, or NULL if they have none.
+ * Free the text. */
+char *watch_signers_name(struct watch_signers *signers, const struct apm2_item *item);
 void watch_signers_release(struct watch_signers *signers);
 
 #endif

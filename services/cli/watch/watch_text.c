@@ -29,10 +29,12 @@ static struct time_text time_of(const json_t *json)
 static char *record_text(const struct apm2_item *item, const json_t *json)
 {
     const json_t *fields = json_object_get(json_object_get(json, "event"), "payload");
+    const json_t *name = json_object_get(json, "subject_name");
     char *payload = json_show(fields, JSON_COMPACT);
     char *text = mem_printf(
-        "%llu %s %s %s %s%s", (unsigned long long)item->seq, time_of(json).text,
+        "%llu %s %s %s %s%s%s%s", (unsigned long long)item->seq, time_of(json).text,
         json_text(json, "type"), json_text(json, "outcome"), payload != NULL ? payload : "-",
+        name != NULL ? " for a key" : "", key_label_suffix(name).text,
         json_flag(json, "replaced") ? " (it ended before the grant above)" : "");
 
     free(payload);
@@ -112,11 +114,29 @@ static char *text_of(const struct apm2_item *item, const json_t *json)
     return record_text(item, json);
 }
 
-char *watch_text(const struct apm2_item *item)
+/* A member may have chosen the key's name, so the whole key and its member come first. Free it. */
+static char *party_text(const json_t *json, bool shows_party)
+{
+    const bool has_issuer = json_object_get(json, "issuer") != NULL;
+    const char *key = json_text(json, has_issuer ? "issuer" : "actor");
+    const json_t *name = json_object_get(json, has_issuer ? "issuer_name" : "actor_name");
+    const char *member = json_text(json, "member");
+    const bool is_of_t0 = json_object_get(json, "acts_for") != NULL;
+
+    if (!shows_party || key[0] == 0)
+        return mem_strdup(is_of_t0 ? ", by T0" : "");
+    return mem_printf("%s key %s%s%s%s", is_of_t0 ? ", by T0, delivered by" : ",", key,
+                      member[0] != 0 ? " of member " : "", member, key_label_suffix(name).text);
+}
+
+char *watch_text(const struct apm2_item *item, bool shows_party)
 {
     json_t *json = json_loads(item->json, JSON_ALLOW_NUL, NULL);
-    char *text = text_of(item, json);
+    char *what = text_of(item, json), *who = party_text(json, shows_party);
+    char *text = mem_printf("%s%s", what, who);
 
+    free(what);
+    free(who);
     json_decref(json);
     one_line_mask(text, false); /* the type of a rejected event is anybody's text */
     return text;

@@ -7,6 +7,6 @@
 #include "services/libapm2/apm2_command.h"
 
 /* Without a newline. Free it with free(). The item is not APM2_ITEM_END. */
-char *watch_text(const struct apm2_item *item);
+char *watch_text(const struct apm2_item *item, bool shows_party);
 
 #endif

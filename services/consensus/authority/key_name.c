@@ -5,6 +5,7 @@
 #include "common/pure/base/utf8.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/login.h"
 #include "services/consensus/authority/type.h"
 
 #define NAME_TAG "apm2/key-name/1"
@@ -19,8 +20,18 @@ static uint32_t find(const struct key_names *names, const struct key *key)
     return i;
 }
 
+bool key_has_name(const struct authority *authority, uint32_t space, const struct key *key)
+{
+    const struct key_names *names = &authority->types->names[space];
+
+    for (uint32_t i = 0; i < names->n; i++)
+        if (key_eq(&names->all[i].key, key) || key_eq(&names->all[i].current, key))
+            return true;
+    return false;
+}
+
 /* Parentheses are kept for the fingerprint that follows a name. */
-static bool is_valid(struct span name)
+bool key_name_is_valid(struct span name)
 {
     for (size_t i = 0; i < name.size; i++)
         if (name.data[i] < ' ' || name.data[i] == '(' || name.data[i] == ')')
@@ -50,7 +61,8 @@ static uint64_t find_branch(const struct act *act, const struct named_key *prese
         present != NULL && actor_answers_to(authority, act->actor, &present->named_by);
     uint64_t branch = is_namer ? present->branch : 0;
 
-    if (actor_answers_to(authority, act->actor, key))
+    if (actor_answers_to(authority, act->actor, key) ||
+        login_find(authority, act->space, key) != NULL)
         return 0;
     if (holds_root(act))
         return TYPE_OF_OWNER;
@@ -83,7 +95,7 @@ static enum outcome judge(const struct act *act, uint32_t *ret_place, uint64_t *
     const uint32_t place = find(names, &asked->subject);
     const uint64_t branch = find_branch(act, place < names->n ? &names->all[place] : NULL);
 
-    if (!is_valid(asked->name))
+    if (!key_name_is_valid(asked->name))
         return OUTCOME_BAD_PAYLOAD;
     if (branch == 0)
         return OUTCOME_NAME_NOT_ALLOWED;
@@ -120,6 +132,7 @@ enum outcome key_name(const struct act *act)
     struct key_names *names = &act->authority->types->names[act->space];
     const struct payload_KeyNamed *asked = &act->payload->KeyNamed;
     struct named_key named = {.key = asked->subject,
+                              .current = asked->subject,
                               .named_by = act->authority->actors[act->actor].key,
                               .size = (uint32_t)asked->name.size};
     uint32_t place = 0;
@@ -127,6 +140,10 @@ enum outcome key_name(const struct act *act)
 
     if (outcome != OUTCOME_APPLIED)
         return outcome;
+    if (place < names->n)
+        named.current = names->all[place].current;
+    else if (act->authority->rules >= RULES_LASTING_SEATS)
+        named.current = *actor_current_key(act->authority, &asked->subject);
     if (named.size > 0) {
         memcpy(named.name, asked->name.data, named.size);
         names->all[place] = named;
@@ -136,4 +153,24 @@ enum outcome key_name(const struct act *act)
     }
     put(act, &named);
     return OUTCOME_APPLIED;
+}
+
+void key_names_follow_rotation(struct authority *authority, const struct key *from,
+                               const struct key *to)
+{
+    for (uint32_t space = 0; space < authority->n_spaces; space++) {
+        struct key_names *names = &authority->types->names[space];
+        for (uint32_t i = 0; i < names->n; i++)
+            if (key_eq(&names->all[i].current, from))
+                names->all[i].current = *to;
+    }
+}
+
+void key_names_follow_past_rotations(struct authority *authority)
+{
+    for (uint32_t space = 0; space < authority->n_spaces; space++) {
+        struct key_names *names = &authority->types->names[space];
+        for (uint32_t i = 0; i < names->n; i++)
+            names->all[i].current = *actor_current_key(authority, &names->all[i].key);
+    }
 }

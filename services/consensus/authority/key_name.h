@@ -14,7 +14,8 @@
 
 struct named_key {
     struct key key, named_by;
-    uint64_t branch; /* as in struct type_origin */
+    struct key current; /* what has become of `key` by its own rotations */
+    uint64_t branch;    /* as in struct type_origin */
     uint32_t size;
     uint8_t name[EVENT_KEY_NAME_MAX];
 };
@@ -24,8 +25,17 @@ struct key_names {
     struct named_key all[KEY_NAMES_MAX];
 };
 
+bool key_name_is_valid(struct span name);
+/* Was it given one, or has it inherited one by a rotation? */
+bool key_has_name(const struct authority *authority, uint32_t space, const struct key *key);
+
 enum outcome key_name(const struct act *act);
 /* The outcome that it would have. Changes nothing. */
 enum outcome key_name_judge(const struct act *act);
+
+/* As in seat.h. */
+void key_names_follow_rotation(struct authority *authority, const struct key *from,
+                               const struct key *to);
+void key_names_follow_past_rotations(struct authority *authority);
 
 #endif

@@ -11,6 +11,8 @@ static struct holder *new_holder(const struct listed_lease *lease)
 
     *holder = (struct holder){.id = lease->fact.id,
                               .token = lease->fact.token,
+                              .issuer = lease->issuer,
+                              .member = joint_name_of(lease->member),
                               .seq = lease->seq,
                               .issued_ms = lease->fact.issued_ms,
                               .is_provisional = lease->is_provisional,

@@ -6,10 +6,13 @@
 #ifndef APM2_LIBAPM2_HOLDERS_H
 #define APM2_LIBAPM2_HOLDERS_H
 
+#include "common/pure/event/joint.h"
 #include "services/libapm2/confirm/listing.h"
 
 struct holder {
     struct hash id;
+    struct key issuer;
+    struct joint_name member;
     uint64_t token, seq, issued_ms;
     bool is_provisional;
     bool is_over;     /* the record of its end is still to come */
