@@ -5,6 +5,8 @@
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/rules.h"
 
+#define CELLS_HIGHEST_BEFORE_ROOM 16777216u
+
 #define INFO(name, fallback, highest, what) {#name, fallback, highest, what},
 static const struct limit_info infos[LIMITS] = {RAISABLE_LIMITS(INFO)};
 #undef INFO
@@ -12,6 +14,18 @@ static const struct limit_info infos[LIMITS] = {RAISABLE_LIMITS(INFO)};
 const struct limit_info *limit_info(enum limit limit)
 {
     return &infos[limit];
+}
+
+uint32_t limit_highest(enum limit limit, uint64_t rules)
+{
+    return limit == LIMIT_object_cells_max && rules < RULES_ROOM ? CELLS_HIGHEST_BEFORE_ROOM
+                                                                 : infos[limit].highest;
+}
+
+uint32_t limit_genesis_rules(enum limit limit)
+{
+    return limit == LIMIT_objects_max || limit == LIMIT_object_cells_max ? RULES_ROOM
+                                                                         : RULES_LIMITS;
 }
 
 enum limit limit_named(struct span assignment)
@@ -42,10 +56,11 @@ bool limit_parse(struct span assignment, struct limit_choice *ret_choice)
 struct limit_advice limit_advise(enum limit limit, uint64_t value, uint64_t rules)
 {
     const struct limit_info *info = &infos[limit];
-    unsigned long long doubled = 2 * value < info->highest ? 2 * value : info->highest;
+    const uint32_t highest = limit_highest(limit, rules);
+    unsigned long long doubled = 2 * value < highest ? 2 * value : highest;
     struct limit_advice advice;
 
-    if (value >= info->highest)
+    if (value >= highest)
         (void)snprintf(advice.text, sizeof(advice.text),
                        "apm2 capability list shows who takes up most; %s cannot be raised further",
                        info->name);

@@ -18,24 +18,22 @@
 #define CAPABILITIES_DEFAULT 16384u
 #define ACTORS_DEFAULT 4096u
 
-/* Genesis does not name these two. An object takes one cell for each OBJECT_CELL_BYTES of its name
+/* An object takes one cell for each OBJECT_CELL_BYTES of its name
  * and value together. */
 #define OBJECT_CELL_BYTES 256u
 #define OBJECT_CELLS_PER_LEASE 16u /* of a capability's quota */
 #define OBJECTS_DEFAULT 65536u
 #define OBJECTS_HIGHEST 2097152u
 #define OBJECT_CELLS_DEFAULT 262144u   /* 64 MiB */
-#define OBJECT_CELLS_HIGHEST 16777216u /* 4 GiB */
+#define OBJECT_CELLS_HIGHEST 35651584u /* 8.5 GiB, for the largest room (room.h) */
 
 /* X(name, default, highest, what it counts) */
-#define RAISABLE_LIMITS(X) GENESIS_LIMITS(X) OBJECT_LIMITS(X)
-#define OBJECT_LIMITS(X)                                                                           \
-    X(objects_max, OBJECTS_DEFAULT, OBJECTS_HIGHEST, "objects")                                    \
-    X(object_cells_max, OBJECT_CELLS_DEFAULT, OBJECT_CELLS_HIGHEST, "cells of objects")
-#define GENESIS_LIMITS(X)                                                                          \
+#define RAISABLE_LIMITS(X)                                                                         \
     X(leases_max, LEASES_DEFAULT, LEASES_HIGHEST, "leases")                                        \
     X(capabilities_max, CAPABILITIES_DEFAULT, CAPABILITIES_HIGHEST, "capabilities")                \
-    X(actors_max, ACTORS_DEFAULT, ACTORS_HIGHEST, "actors")
+    X(actors_max, ACTORS_DEFAULT, ACTORS_HIGHEST, "actors")                                        \
+    X(objects_max, OBJECTS_DEFAULT, OBJECTS_HIGHEST, "objects")                                    \
+    X(object_cells_max, OBJECT_CELLS_DEFAULT, OBJECT_CELLS_HIGHEST, "cells of objects")
 
 #define LIMIT_ENUM(name, fallback, highest, what) LIMIT_##name,
 enum limit { RAISABLE_LIMITS(LIMIT_ENUM) LIMITS };
@@ -48,6 +46,10 @@ struct limit_info {
 };
 
 const struct limit_info *limit_info(enum limit limit);
+/* The highest value that these rules allow. */
+uint32_t limit_highest(enum limit limit, uint64_t rules);
+/* The first rules whose genesis may set the limit above its default. */
+uint32_t limit_genesis_rules(enum limit limit);
 
 /* The limit that an assignment is about, whatever follows its "=". LIMITS: none. */
 enum limit limit_named(struct span assignment);

@@ -1,6 +1,6 @@
 #include "common/pure/governance/parameter.h"
 
-#define DIGITS_MAX 9u /* no value that may be given needs more */
+#define DIGITS_MAX 14u /* of PARAMETER_REVISIONS_MAX, the highest value that may be given */
 
 bool parameter_number(struct span text, uint64_t *ret_number)
 {
@@ -70,6 +70,18 @@ bool parameter_raises_revisions(struct span assignment)
 {
     return span_eq(assignment,
                    span_of(PARAMETER_RAISE_REVISIONS, sizeof(PARAMETER_RAISE_REVISIONS) - 1));
+}
+
+uint64_t parameter_revisions(struct span assignment)
+{
+    const size_t before = sizeof(PARAMETER_REVISIONS_PREFIX) - 1;
+    uint64_t number = 0;
+
+    if (assignment.size > before &&
+        memcmp(assignment.data, PARAMETER_REVISIONS_PREFIX, before) == 0)
+        (void)parameter_number(span_of(assignment.data + before, assignment.size - before),
+                               &number);
+    return number;
 }
 
 uint64_t parameter_rules(struct span assignment)

@@ -23,7 +23,7 @@ struct changeable_parameters {
 };
 #undef PARAMETER_FIELD
 
-/* False: not a plain decimal number of at most nine digits. */
+/* False: not a plain decimal number of at most 14 digits. */
 bool parameter_number(struct span text, uint64_t *ret_number);
 
 /* "NAME=N", as in "reads_open=0". False, and nothing changes: no such parameter, or no such value.
@@ -47,6 +47,11 @@ bool parameter_is_rewind(struct span assignment);
 /* The assignment that raises all revisions and tokens to about 2^51, unless they are there. */
 #define PARAMETER_RAISE_REVISIONS "revisions=raise"
 bool parameter_raises_revisions(struct span assignment);
+
+/* "revisions=N" makes them count on from N. Returns N, or 0 for any other assignment. */
+#define PARAMETER_REVISIONS_PREFIX "revisions="
+#define PARAMETER_REVISIONS_MAX UINT64_C(99999999999999)
+uint64_t parameter_revisions(struct span assignment);
 
 /* The version that it names; 0: it is about something else. */
 uint64_t parameter_rules(struct span assignment);

@@ -1,4 +1,7 @@
+#include "common/pure/governance/room.h"
+#include "common/pure/governance/rules.h"
 #include "services/cli/cluster/reading.h"
+#include "services/cli/governance/raise_limit.h"
 #include "services/cli/output/output_text.h"
 
 static bool may_change(const json_t *body, const char *name)
@@ -24,6 +27,11 @@ static void print_text(const json_t *body)
         char text[SCALAR_BYTES];
         scalar_text(value, text);
         table_add(&table, (const char *[]){name, text, may_change(body, name) ? "yes" : "no"});
+    }
+    if (json_u64(json_object_get(body, "parameters"), "rules_version") >= RULES_ROOM) {
+        char text[SCALAR_BYTES];
+        (void)snprintf(text, sizeof(text), "%u" ROOM_UNIT, raise_limit_room(body));
+        table_add(&table, (const char *[]){"room", text, "yes"});
     }
     table_print(&table);
 }

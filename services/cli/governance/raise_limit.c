@@ -4,6 +4,7 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/room.h"
 #include "common/pure/governance/rules.h"
 #include "services/cli/output/output_text.h"
 
@@ -75,4 +76,14 @@ bool raise_limit_note(const json_t *body, const struct limit_choice *choice,
     else
         return false;
     return true;
+}
+
+uint32_t raise_limit_room(const json_t *body)
+{
+    uint32_t mib = ROOM_MIB_MAX;
+
+    for (enum limit limit = 0; limit < LIMITS; limit++)
+        while (room_limit(mib, limit) > in_force(body, limit_info(limit)->name))
+            mib--;
+    return mib;
 }

@@ -25,4 +25,7 @@ WARN_UNUSED enum apm_err raise_limit_check(const json_t *body, const struct limi
 bool raise_limit_note(const json_t *body, const struct limit_choice *choice,
                       char ret_note[RAISE_NOTE_BYTES]);
 
+/* The largest room, in MiB, that the limits in `body` provide. */
+uint32_t raise_limit_room(const json_t *body);
+
 #endif

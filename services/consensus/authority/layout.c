@@ -5,6 +5,7 @@
 #include "services/consensus/authority/heir_changes.h"
 #include "services/consensus/authority/indirect_end.h"
 #include "services/consensus/authority/limit.h"
+#include "services/consensus/authority/login.h"
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/token.h"
 #include "services/consensus/authority/typed.h"
@@ -13,11 +14,12 @@
 #include "services/consensus/authority/observations.h"
 
 #define LEASE_LINE_BYTES 512u
-#define CAPABILITY_LINE_BYTES 1024u
+#define CAPABILITY_LINE_BYTES 1536u
 #define OBJECT_LINE_BYTES 2048u
 
 _Static_assert(EVENT_RESOURCE_MAX + EVENT_HOLDER_MAX <= LEASE_LINE_BYTES &&
-                   ID_BYTES_MAX + RIGHTS_BYTES_MAX + EVENT_RESOURCE_MAX <= CAPABILITY_LINE_BYTES,
+                   ID_BYTES_MAX + RIGHTS_BYTES_MAX + EVENT_RESOURCE_MAX + LOGIN_NAME_BYTES <=
+                       CAPABILITY_LINE_BYTES,
                "an entry's names fit into a line");
 _Static_assert(LEASES_HIGHEST <= UINT32_MAX / LEASE_LINE_BYTES &&
                    CAPABILITIES_HIGHEST <= UINT32_MAX / CAPABILITY_LINE_BYTES,
@@ -190,7 +192,7 @@ static void lay_out_capabilities(struct authority *authority, struct arena *aren
     end_table(&site);
 
     site = begin_table(authority, &authority->actor_table, arena,
-                       actor_slots(limits->actors_reserved));
+                       actor_slots(limits->actors_reserved, RULES_ORIGINS));
     authority->actors = column(&site, sizeof(*authority->actors));
     end_table(&site);
 }

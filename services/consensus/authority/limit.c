@@ -58,7 +58,7 @@ void limit_apply(struct authority *authority)
     authority->queues.place_table.capacity = limit_places(limits->leases);
     authority->queues.table.capacity = limit_places(limits->leases);
     authority->capability_table.capacity = limits->capabilities;
-    authority->actor_table.capacity = actor_slots(limits->actors);
+    authority->actor_table.capacity = actor_slots(limits->actors, authority->rules);
     authority->objects.table.capacity = limits->objects;
 }
 
@@ -73,7 +73,7 @@ uint32_t authority_limit(const struct authority *authority, enum limit limit)
 enum outcome limit_judge(const struct authority *authority, const struct limit_choice *choice)
 {
     if (authority_next_rules(authority) < RULES_LIMITS ||
-        choice->value > limit_info(choice->limit)->highest)
+        choice->value > limit_highest(choice->limit, authority_next_rules(authority)))
         return OUTCOME_BAD_PAYLOAD;
     return choice->value < authority_limit(authority, choice->limit) ? OUTCOME_LIMIT_LOWERED
                                                                      : OUTCOME_APPLIED;

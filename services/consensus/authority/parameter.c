@@ -2,6 +2,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/room.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/validator_plan.h"
@@ -44,6 +45,10 @@ static bool assign(const struct authority *authority, struct span assignment,
         return authority_next_rules(authority) >= RULES_TIME;
     if (parameter_raises_revisions(assignment))
         return authority_next_rules(authority) >= RULES_RAISED_REVISIONS;
+    if (parameter_revisions(assignment) != 0)
+        return authority_next_rules(authority) >= RULES_CHOSEN_REVISIONS;
+    if (room_parse(assignment) != 0)
+        return authority_next_rules(authority) >= RULES_ROOM;
     if (!parameter_clock(assignment, &choice))
         return parameter_assign(&ret_next->parameters, assignment);
     uint32_t space = authority_space(authority, choice.space);
@@ -68,6 +73,15 @@ static enum outcome judge_value(const struct authority *authority, struct span a
     return OUTCOME_APPLIED;
 }
 
+static void make_room(struct authority *authority, uint32_t room_mib)
+{
+    for (enum limit limit = 0; limit < LIMITS; limit++) {
+        const struct limit_choice choice = {limit, room_limit(room_mib, limit)};
+        if (choice.value > authority_limit(authority, limit))
+            limit_raise(authority, &choice);
+    }
+}
+
 static void set_value(struct authority *authority, struct span assignment)
 {
     struct limit_choice choice;
@@ -80,6 +94,7 @@ static void set_value(struct authority *authority, struct span assignment)
     MUST(assign(authority, assignment, &next));
     authority->parameters = next.parameters;
     authority->wall_clocks = next.wall_clocks;
+    make_room(authority, room_parse(assignment));
 }
 
 enum outcome parameter_judge(const struct authority *authority,
@@ -114,9 +129,7 @@ enum outcome parameter_change(const struct act *act)
         return outcome;
     set_value(authority, act->payload->ParameterChanged.assignment);
     authority->rewind.is_open = parameter_is_rewind(act->payload->ParameterChanged.assignment);
-    authority->tokens->is_raise_due =
-        authority->tokens->offset == 0 &&
-        parameter_raises_revisions(act->payload->ParameterChanged.assignment);
+    token_plan_raise(authority, act->payload->ParameterChanged.assignment);
     authority->n_parameter_changes++;
     put(authority);
     validators_keep(authority->validators);

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/recovered.h"
 
 #define OFFSET_TAG "apm2/token-offset/1"
@@ -21,21 +22,40 @@ static uint64_t next_offset(const struct authority *authority, uint64_t time_ms)
                : offset_at(time_ms + authority->rewind.total_ms);
 }
 
-void token_raise_offset(struct authority *authority, const struct derived *derived)
+static void begin_era(struct authority *authority, const struct derived *derived, uint64_t offset)
 {
     struct tokens *tokens = authority->tokens;
-    uint64_t time_us = next_offset(authority, derived->time_ms);
     struct token_era *era = &tokens->eras[tokens->n_eras++ % TOKEN_ERAS_MAX];
     const struct hash key = hash_tagged(OFFSET_TAG, NULL, 0);
     uint8_t bytes[16];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 
-    if (time_us > tokens->offset)
-        tokens->offset = time_us;
+    if (offset > tokens->offset)
+        tokens->offset = offset;
     *era = (struct token_era){.offset = tokens->offset};
     memcpy(era->first_number, derived->next_number, authority->n_spaces * sizeof(uint64_t));
     writer_u64(&writer, tokens->offset);
     authority_put(authority, &key, &writer);
+}
+
+void token_raise_offset(struct authority *authority, const struct derived *derived)
+{
+    begin_era(authority, derived, next_offset(authority, derived->time_ms));
+}
+
+/* After a recovery the offset is high enough, and a raise would hide that recovery from leases. */
+void token_plan_raise(struct authority *authority, struct span assignment)
+{
+    struct tokens *tokens = authority->tokens;
+    const uint64_t chosen = parameter_revisions(assignment);
+    const bool is_low = tokens->offset == 0 || (authority->rules >= RULES_CHOSEN_REVISIONS &&
+                                                tokens->offset <= PARAMETER_REVISIONS_MAX &&
+                                                tokens->offset < offset_at(authority->time_ms));
+    const bool is_higher =
+        parameter_raises_revisions(assignment) ? is_low : tokens->offset < chosen;
+
+    tokens->is_raise_due = is_higher && tokens->offset == tokens->raised_offset;
+    tokens->chosen_offset = tokens->is_raise_due ? chosen : 0;
 }
 
 void token_begin_block(struct authority *authority, const struct derived *derived)
@@ -43,10 +63,13 @@ void token_begin_block(struct authority *authority, const struct derived *derive
     struct tokens *tokens = authority->tokens;
 
     if (tokens->is_raise_due && !authority->recovered->raises_tokens) {
-        token_raise_offset(authority, derived);
+        begin_era(authority, derived,
+                  tokens->chosen_offset != 0 ? tokens->chosen_offset
+                                             : next_offset(authority, derived->time_ms));
         tokens->raised_offset = tokens->offset;
     }
     tokens->is_raise_due = false;
+    tokens->chosen_offset = 0;
 }
 
 enum token_origin authority_find_token(const struct authority *authority, struct span space,

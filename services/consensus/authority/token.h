@@ -17,7 +17,7 @@
 
 #define TOKEN_ERAS_MAX 64u
 
-/* The records from one recovery to the next. */
+/* The records from one recovery or raise to the next. */
 struct token_era {
     uint64_t offset;
     uint64_t first_number[NAMESPACES_MAX];
@@ -29,6 +29,7 @@ struct tokens {
     uint64_t n_eras;                       /* ever, without the one that began at genesis */
     struct token_era eras[TOKEN_ERAS_MAX]; /* a ring */
     bool is_raise_due;                     /* T0 has asked for it, and the next block does it */
+    uint64_t chosen_offset; /* of the raise that is due; 0: the time, as in a recovery */
     uint64_t raised_offset; /* the offset that this gave, without a recovery; 0: none */
 };
 
@@ -46,7 +47,10 @@ static inline bool token_is_recovered(const struct authority *authority, uint64_
            authority->tokens->offset != authority->tokens->raised_offset;
 }
 
-/* Raises the offset as a recovery would, if T0 has asked for that. Revisions are then above those
+/* Makes a raise due if this assignment of a parameter asks for a higher offset. */
+void token_plan_raise(struct authority *authority, struct span assignment);
+
+/* Raises the offset if that is due. Revisions are then above those
  * of any store from which data is imported. */
 void token_begin_block(struct authority *authority, const struct derived *derived);
 

@@ -34,8 +34,10 @@ static void add_limits(const struct authority *authority, json_t *values, json_t
 {
     for (enum limit limit = 0; limit < LIMITS; limit++) {
         const char *name = limit_info(limit)->name;
-        if (is_unknown_yet(authority, limit))
+        if (is_unknown_yet(authority, limit)) {
+            (void)json_object_del(values, name);
             continue;
+        }
         json_object_set_new(values, name, json_integer(authority_limit(authority, limit)));
         if (authority_parameters(authority)->rules_version >= RULES_LIMITS)
             json_array_append_new(changeable, json_string(name));

@@ -43,8 +43,25 @@ static void add_object_share(const struct authority *authority, struct authority
                                       limit_info(share.limit)->name));
 }
 
+static json_t *left_json(const struct authority *authority,
+                         const struct authority_question *question)
+{
+    static const enum limit limits[] = {LIMIT_leases_max, LIMIT_objects_max,
+                                        LIMIT_object_cells_max};
+    json_t *json = json_object();
+
+    for (size_t i = 0; i < N_ELEMENTS(limits); i++) {
+        const struct fill_left left = authority_left_for(authority, question, limits[i]);
+        json_object_set_new(
+            json, limit_info(limits[i])->name,
+            json_pack("{s:I, s:b}", "left", (json_int_t)left.n, "quota", left.is_quota));
+    }
+    return json;
+}
+
 /* With `leases` the question is about a lease, on `resource` or any. With `objects` it is about an
- * object, of `name` or any. Otherwise it is about a grant. */
+ * object, of `name` or any. Otherwise it is about a grant. With `left`, the answer is only how much
+ * more the actor can take. */
 enum apm_err query_room(const struct reads *reads, struct query_args *args, struct buf *ret_body)
 {
     const struct authority *authority = replica_authority(reads->replica);
@@ -61,6 +78,8 @@ enum apm_err query_room(const struct reads *reads, struct query_args *args, stru
         admin_error_body(ret_body, "key: must be 64 hex digits of an ed25519 key", NULL);
         return APM_ERR_BAD_INPUT;
     }
+    if (query_flag(args, "left"))
+        return admin_body(left_json(authority, &question), ret_body);
     json_t *body = json_pack("{s:o, s:I}", "limits", limits_json(authority), "rules_version",
                              (json_int_t)authority_parameters(authority)->rules_version);
     if (query_flag(args, "objects"))
@@ -68,4 +87,20 @@ enum apm_err query_room(const struct reads *reads, struct query_args *args, stru
     else if (authority_find_full_share(authority, &question, &share))
         json_object_set_new(body, "full_share", share_json(&share, is_lease));
     return admin_body(body, ret_body);
+}
+
+enum apm_err query_key_member(const struct reads *reads, struct query_args *args,
+                              struct buf *ret_body)
+{
+    char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL;
+    struct key key;
+
+    (void)query_text(args, "namespace", space);
+    if (!query_key(args, "key", &key)) {
+        admin_error_body(ret_body, "key: must be 64 hex digits of an ed25519 key", NULL);
+        return APM_ERR_BAD_INPUT;
+    }
+    const struct joint_name member =
+        authority_member_of_key(replica_authority(reads->replica), log_text(space), &key);
+    return admin_body(json_pack("{s:s}", "member", member.text), ret_body);
 }
