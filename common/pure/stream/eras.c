@@ -59,9 +59,10 @@ struct era eras_find_token(const struct eras *eras, uint64_t token)
 {
     for (uint32_t i = eras->n; i > 0; i--) {
         const struct era *era = &eras->list[i - 1];
-        if (token < era->offset)
+        const bool cuts_nothing = i > 1 && era->offset < ERAS_FAR;
+        if (token < (cuts_nothing ? era[-1].offset + era->first_seq : era->offset))
             continue;
-        const uint64_t seq = token - era->offset;
+        const uint64_t seq = token > era->offset ? token - era->offset : 0;
         return (struct era){era->offset, seq > era->first_seq ? seq : era->first_seq};
     }
     return (struct era){0, token};

@@ -13,6 +13,10 @@
 #define ERAS_MAX 65u
 #define ERAS_BYTES_MAX (ERAS_MAX * 18u)
 
+/* No namespace has so many records. A recovery's offset is higher. An era with a lower offset comes
+ * from T0's `revisions=N`, which cuts nothing. */
+#define ERAS_FAR (UINT64_C(1) << 48)
+
 struct era {
     uint64_t offset; /* a grant's token is its record's number plus this */
     uint64_t first_seq;
@@ -36,8 +40,8 @@ bool eras_are_newer(const struct eras *a, const struct eras *b);
 /* Of the era that holds this record. */
 uint64_t eras_offset_of(const struct eras *eras, uint64_t seq);
 /*
- * The part of an era that begins at this token. A token that a recovery has skipped leads to the
- * first record after that recovery: the revision that a read reports just then is such a token.
+ * The part of an era that begins at this token. A token that a recovery or a raise has skipped
+ * leads to the first record after it: the revision that a read reports just then is such a token.
  */
 struct era eras_find_token(const struct eras *eras, uint64_t token);
 

@@ -38,8 +38,10 @@ struct stream_entry {
     struct record record;
     struct stream_topic topic;
     enum change_kind change;
-    bool is_replaced;           /* the end of a lease whose successor is the entry before */
+    bool is_replaced; /* the end of a lease whose successor is the entry before */
+    bool is_act_of_t0;
     uint32_t n_before, n_after; /* the records around it whose changes share its revision */
+    struct span attribution;    /* see record_party.h */
 };
 
 /* Walks the block to its end, and writes an entry for each record of the namespace, `max` at most.
@@ -53,6 +55,7 @@ struct stream_segment {
     uint64_t first_seq;
     uint32_t n;
     const struct stream_entry *entries;
+    bool has_parties; /* the block follows RULES_PARTIES */
 };
 
 /* The entry whose item has this position, which is within the segment. NULL: it has no item.

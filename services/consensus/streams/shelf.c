@@ -5,6 +5,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
 
 struct shelf_segment {
     char space[ID_BYTES_MAX + 1];
@@ -74,6 +75,7 @@ static void keep_ranges(struct shelf_block *block, const struct shelf_delivery *
                                                 .height = delivery->block.height,
                                                 .time_ms = delivery->time_ms,
                                                 .block = delivery->id,
+                                                .has_parties = delivery->rules >= RULES_PARTIES,
                                                 .first_seq = range->first_seq,
                                                 .n = range->n};
         block->bytes += sizeof(*kept) + range->n * sizeof(struct stream_entry);

@@ -38,6 +38,7 @@ struct shelf_delivery {
     struct span outcomes;       /* which fit the block (MUST) */
     const struct shelf_range *ranges;
     uint32_t n_ranges;
+    uint64_t rules;
 };
 
 /* Blocks come in the order of their heights. */

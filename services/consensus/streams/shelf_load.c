@@ -38,6 +38,18 @@ static uint32_t open_bundles(const struct shelf_load *load, const struct blobs *
     return n;
 }
 
+/* 0: its header cannot be read. */
+static uint64_t rules_of(const struct store_block *block)
+{
+    struct wire_proposal proposal;
+    struct wire_header header;
+
+    return wire_decode_as(WIRE_proposal, block->proposal, &proposal) == WIRE_OK &&
+                   wire_decode_as(WIRE_header, proposal.header, &header) == WIRE_OK
+               ? header.rules_version
+               : 0;
+}
+
 static bool shelve(struct shelf_load *load, const struct store_committed *row,
                    const struct ledger_block *block, struct body *const *bodies)
 {
@@ -50,6 +62,7 @@ static bool shelve(struct shelf_load *load, const struct store_committed *row,
         load->space, load->next_seq, stream_entries_read(&records, log_text(load->space), NULL, 0)};
     const struct shelf_delivery delivery = {.epoch = row->block.rank.epoch,
                                             .time_ms = row->time_ms,
+                                            .rules = rules_of(&row->block),
                                             .id = row->block.id,
                                             .block = *block,
                                             .bodies = bodies,

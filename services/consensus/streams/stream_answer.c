@@ -3,10 +3,13 @@
 #include "common/pure/base/must.h"
 #include "common/pure/stream/stream_digest.h"
 #include "common/pure/stream/stream_objects.h"
+#include "common/pure/stream/stream_party.h"
+#include "common/pure/stream/token_view.h"
 #include "common/pure/wire/wire_quick.h"
 
 #define BLOB_HEAD_BYTES 5u
-#define ITEMS_BYTES_MAX (STREAM_PAGE_BYTES + BLOB_HEAD_BYTES + STREAM_ITEM_BYTES_MAX)
+#define ITEMS_BYTES_MAX                                                                            \
+    (STREAM_PAGE_BYTES + BLOB_HEAD_BYTES + STREAM_ITEM_BYTES_MAX + TOKEN_VIEW_EXTRA_BYTES)
 
 _Static_assert(2 * ITEMS_BYTES_MAX + 8 * KIB < LARGE_JSON_BYTES_MAX, "a full page fits an answer");
 
@@ -26,11 +29,16 @@ bool stream_answer_is_full(const struct stream_answer *answer)
     return answer->items.size + answer->omitted_bytes >= STREAM_PAGE_BYTES || answer->is_blocked;
 }
 
+static uint64_t shown(const struct stream_answer *answer, uint64_t seq)
+{
+    return answer->shows_tokens ? token_view_number(answer->eras, seq) : seq;
+}
+
 /* The item is written in place, as the content of a bin. False: the reader could not take it. */
 static bool add_item(struct stream_answer *answer, const struct stream_question *question,
                      const struct stream_segment *segment, const struct stream_entry *entry)
 {
-    size_t room = BLOB_HEAD_BYTES + stream_item_room(entry);
+    size_t room = BLOB_HEAD_BYTES + stream_item_room(entry) + TOKEN_VIEW_EXTRA_BYTES;
     struct writer writer = writer_of(buf_reserve(&answer->items, room), room);
 
     MUST(writer.out != NULL);
@@ -45,9 +53,13 @@ static bool add_item(struct stream_answer *answer, const struct stream_question 
                       : stream_item_encode(segment, question->kind, answer->page.end, out);
     if (size == 0 || size == STREAM_TOO_LARGE)
         return size == 0;
+    if (answer->shows_tokens)
+        size = token_view_renumber(answer->eras, question->kind, out, size);
+    if (question->takes_parties)
+        size += stream_party_encode(segment, question->kind, entry, out + size);
     if (question->is_witness && size >= STREAM_DIGEST_FROM_BYTES) {
         const struct wire_stream_digest digest =
-            stream_digest_of(answer->page.end, span_of(out, size));
+            stream_digest_of(shown(answer, answer->page.end), span_of(out, size));
         size = wire_encode(WIRE_stream_digest, &digest, out, size);
         answer->omitted_bytes += digest.size - size;
     }
@@ -76,6 +88,9 @@ struct wire_stream_page stream_answer_page(const struct stream_answer *answer)
 {
     struct wire_stream_page page = answer->page;
 
+    page.end = shown(answer, page.end);
+    page.n_records = shown(answer, page.n_records);
+    page.first_seq = page.first_seq != 0 ? shown(answer, page.first_seq) : 0;
     page.items = (struct blobs){.n = answer->n_items, .raw = buf_span(&answer->items)};
     return page;
 }

@@ -17,6 +17,7 @@ struct stream_answer {
     uint32_t n_items;
     size_t omitted_bytes;    /* what digests have saved; it counts towards a full page */
     bool is_blocked;         /* the next item is too large for the reader */
+    bool shows_tokens;       /* in place of record numbers (token_view.h) */
     const struct eras *eras; /* of the namespace; borrowed, and needed for objects */
 };
 

@@ -18,8 +18,9 @@ struct stream_question {
     struct stream_filter filter;
     bool has_only_folders;
     bool takes_large; /* the reader knows the sizes of rules 4 */
-    bool wakes;       /* any new record ends the wait, whether or not the filter selects it */
-    bool is_witness;  /* digests replace large items */
+    bool takes_parties;
+    bool wakes;      /* any new record ends the wait, whether or not the filter selects it */
+    bool is_witness; /* digests replace large items */
     bool wants_typed_reply;
 };
 

@@ -6,6 +6,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/rules.h"
+#include "common/pure/stream/token_view.h"
 #include "services/consensus/reads/read_pace.h"
 #include "services/consensus/reads/read_reply.h"
 #include "services/consensus/streams/stream_answer.h"
@@ -25,7 +26,8 @@ struct follower {
     struct asker asker;
     uint32_t group; /* authority_branch_of */
     struct stream_question question;
-    uint64_t next; /* it selects nothing from `question.from` up to here */
+    uint64_t asked_from; /* as the reader counts; the question has the record's number */
+    uint64_t next;       /* it selects nothing from `question.from` up to here */
     uint64_t until_ms;
     uint64_t held_until_ms; /* 0: it is not held, or no longer */
     bool needs_load;
@@ -110,7 +112,7 @@ static void ask(struct streams *streams, const struct asker *asker, struct read_
     follower->asker = *asker;
     follower->group =
         authority_branch_of(replica_authority_now(streams->reads->replica), &asker->actor);
-    follower->next = follower->question.from;
+    follower->next = follower->asked_from = follower->question.from;
     follower->until_ms = clock_mono_ms() + follower->question.wait_ms;
     follower->held_until_ms = earlier(clock_mono_ms() + hold_ms(streams), follower->until_ms);
     if (flaw == NULL && admit(streams, follower)) {
@@ -146,10 +148,12 @@ void streams_ask_as_actor(struct streams *streams, const struct client_ref *clie
 static void send_page(struct streams *streams, const struct follower *follower,
                       struct stream_answer *answer, const struct eras *eras)
 {
+    static const struct eras only_first = {.n = 1};
     struct reads *reads = streams->reads;
     uint8_t encoded[ERAS_BYTES_MAX];
 
-    answer->page.eras = span_of(encoded, eras_encode(eras, encoded));
+    answer->page.eras =
+        span_of(encoded, eras_encode(answer->shows_tokens ? &only_first : eras, encoded));
     answer->page.age_ms = reads->roster->members->n > 1 ? reads_age_ms(reads) : 0;
     answer->page.rules = authority_parameters(replica_authority(reads->replica))->rules_version;
     read_reply_send(reads->clients, &follower->asker.client,
@@ -191,6 +195,19 @@ static bool fill(struct streams *streams, const struct stream_question *question
     return true;
 }
 
+/* Finds the record that the reader has asked for, which a raise can change while it waits. Returns
+ * whether the reader counts in tokens. */
+static bool place_follower(struct follower *follower, const struct eras *eras)
+{
+    const bool shows_tokens = !follower->question.takes_parties && token_view_applies(eras);
+    const uint64_t from =
+        shows_tokens ? eras_find_token(eras, follower->asked_from).first_seq : follower->asked_from;
+
+    if (from != follower->question.from)
+        follower->next = follower->question.from = from;
+    return shows_tokens;
+}
+
 /* A reader that is behind hears of every step forward, so that it can show its progress. */
 static bool tell_news(struct streams *streams, struct follower *follower, uint64_t n_records,
                       uint64_t until_ms)
@@ -202,14 +219,18 @@ static bool tell_news(struct streams *streams, struct follower *follower, uint64
     authority_list_eras(replica_authority(streams->reads->replica), log_text(question->space),
                         &eras);
     uint64_t first_seq = first_served(streams, question, &eras);
+    const bool shows_tokens = place_follower(follower, &eras);
     stream_answer_init(&answer, follower->next);
+    answer.shows_tokens = shows_tokens;
     answer.eras = &eras;
     answer.page.n_records = n_records;
     answer.page.first_seq = follower->next < first_seq ? first_seq : 0;
     bool is_missing = answer.page.first_seq == 0 && !fill(streams, question, &answer, until_ms);
     bool is_late = answer.page.end >= n_records && clock_mono_ms() >= follower->until_ms;
-    bool is_told = answer.page.first_seq != 0 || answer.n_items > 0 || is_late ||
-                   answer.is_blocked ||
+    /* The reader could not resume from the position that it knows, so it has to learn a later one.
+     */
+    bool is_overtaken = question->from < first_seq;
+    bool is_told = is_overtaken || answer.n_items > 0 || is_late || answer.is_blocked ||
                    ((is_missing || question->wakes || follower->needs_load) &&
                     answer.page.end > question->from);
 
@@ -274,6 +295,7 @@ void streams_on_block(struct streams *streams, const struct commit_running *runn
     const struct shelf_delivery delivery = {
         .epoch = entry->header.rank.epoch,
         .time_ms = entry->header.time_ms,
+        .rules = entry->header.rules_version,
         .id = entry->id,
         .block = {entry->height, running->views, entry->n_bundles},
         .bodies = entry->bodies,
@@ -387,6 +409,9 @@ void streams_turn(struct streams *streams, uint64_t now_ms)
 
     if (log->running.views != NULL)
         return;
+    const uint64_t floor = store_floor(streams->reads->store)->height;
+    streams->has_work |= streams->n > 0 && floor != streams->floor_height;
+    streams->floor_height = floor;
     if (now_ms >= serve_due_ms(streams))
         serve_all(streams, clock_mono_ms());
     if (now_ms >= load_due_ms(streams)) {

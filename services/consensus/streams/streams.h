@@ -32,6 +32,7 @@ struct streams {
     bool has_work;          /* one of them may have something to be told */
     uint64_t late_ms;       /* none has to be answered before */
     uint64_t rest_until_ms; /* others have their turn */
+    uint64_t floor_height;  /* of the store, in the last turn */
     uint64_t watched_until_ms;
 };
 

@@ -23,6 +23,7 @@ struct channel {
     struct list subscriptions;
     uint32_t n_keys;
     uint64_t next; /* no subscription is before it */
+    bool is_apart; /* no second subscription joins it */
     bool needs_aim;
     bool is_stepping; /* it must not be freed now */
 };
@@ -54,6 +55,7 @@ static struct channel *new_channel(const struct subscription *subscription)
     channel->task = (struct task){.engine = engine, .step = step};
     memcpy(channel->space, subscription->plan.space, sizeof(channel->space));
     channel->kind = subscription->plan.kind;
+    channel->is_apart = subscription->plan.is_apart;
     channel->stream = stream_new(&channel->task, channel->space, channel->kind);
     channel->next = UINT64_MAX;
     list_append(&watches_of(engine)->channels, &channel->link);
@@ -73,8 +75,8 @@ static void free_if_unused(struct channel *channel)
 static bool has_room(const struct channel *channel, const char *space, enum stream_kind kind,
                      uint32_t n_keys)
 {
-    return channel->kind == kind && channel->n_keys + n_keys <= STREAM_KEYS_MAX &&
-           strcmp(channel->space, space) == 0;
+    return !channel->is_apart && channel->kind == kind &&
+           channel->n_keys + n_keys <= STREAM_KEYS_MAX && strcmp(channel->space, space) == 0;
 }
 
 static bool is_at_tip(const struct channel *channel)
@@ -126,7 +128,7 @@ static void enter(struct channel *channel, struct subscription *subscription)
 
 void channel_join(struct subscription *subscription)
 {
-    struct channel *channel = choose(subscription);
+    struct channel *channel = subscription->plan.is_apart ? NULL : choose(subscription);
 
     subscription->heard_ms = io_now_ms();
     enter(channel != NULL ? channel : new_channel(subscription), subscription);
@@ -177,6 +179,7 @@ static void judge_cursors(struct channel *channel, const struct eras *eras, bool
         next = after(at);
         if (at->is_judged && !are_eras_new)
             continue;
+        at->n_records = stream_n_records(channel->stream);
         at->is_judged = subscription_judge(at, eras);
         /* The stream has passed it while it waited, or its token has become a number. */
         uint64_t passed = at->is_covered ? stream_position(channel->stream) : channel->next;
@@ -240,20 +243,10 @@ static void note_progress(struct channel *channel, const struct eras *eras)
     }
 }
 
-/* 0: it is not known, because no page has told the eras. */
-static uint64_t revision_at(const struct channel *channel, uint64_t seq)
-{
-    const struct eras *eras = stream_eras(channel->stream);
-
-    if (eras != NULL)
-        return stream_revision_of(eras, seq);
-    return apm2_cluster_recovered_at(channel->task.engine->cluster) == 0 ? seq + 1 : 0;
-}
-
 static void pass_pruned(struct channel *channel, uint64_t first_seq)
 {
-    uint64_t revision = revision_at(channel, first_seq);
-    bool is_in_revisions = channel->kind == STREAM_OBJECTS && revision != 0;
+    uint64_t revision = stream_floor_revision(channel->stream);
+    bool is_in_revisions = channel->kind == STREAM_OBJECTS;
     struct apm2_error_detail why;
     char text[160];
 
@@ -272,6 +265,7 @@ static void pass_pruned(struct channel *channel, uint64_t first_seq)
             continue;
         }
         at->cursor.next = first_seq;
+        at->plan.start = START_AT_RECORD;
         at->has_begun = at->is_judged = false;
     }
     channel->needs_aim = true;
@@ -358,7 +352,8 @@ static void step(struct task *task, uint64_t now_ms)
     channel->is_stepping = true;
     take_news(channel, now_ms);
     pass_refusal(channel, now_ms);
-    merge_if_possible(channel);
+    if (!channel->is_apart)
+        merge_if_possible(channel);
     channel->is_stepping = false;
     if (first_of(channel) == NULL) {
         free_if_unused(channel);

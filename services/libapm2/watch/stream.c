@@ -186,6 +186,17 @@ static uint64_t confirmed_floor(const struct stream *stream)
     return stream_rank(floors, stream->tally.n, stream->tally.needed);
 }
 
+uint64_t stream_floor_revision(const struct stream *stream)
+{
+    uint64_t revisions[VALIDATORS_MAX];
+
+    for (uint32_t i = 0; i < stream->tally.n; i++) {
+        const struct stream_witness *witness = &stream->witnesses[i];
+        revisions[i] = witness->refusal == APM_ERR_PRUNED ? witness->first_revision : 0;
+    }
+    return stream_rank(revisions, stream->tally.n, stream->tally.needed);
+}
+
 enum apm_err stream_refusal(const struct stream *stream, uint64_t now_ms, uint64_t *ret_first_seq)
 {
     const struct stream_tally *tally = &stream->tally;
@@ -390,7 +401,7 @@ static struct fanout_query query(struct fanout *fanout, uint32_t seat)
     /* A node that is a block behind would answer a hurried question with nothing. */
     bool wakes = stream->is_hurried && stream->eras.n > 0 && witness->page.rules >= RULES_WAKING;
     struct wire_stream_request request = {
-        .flags = READ_TYPED_REPLY | READ_LARGE,
+        .flags = READ_TYPED_REPLY | READ_LARGE | READ_PARTIES,
         .space = span_of(stream->space, strlen(stream->space)),
         .kind = stream->kind,
         .from = stream_tally_from(&stream->tally, seat),

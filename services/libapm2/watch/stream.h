@@ -47,6 +47,8 @@ uint64_t stream_heard_ms(const struct stream *stream);
 /* What f + 1 validators refuse it for, when the others cannot make up for them. APM_OK: they do
  * not. For PRUNED, an honest one has nothing below `ret_first_seq`. */
 enum apm_err stream_refusal(const struct stream *stream, uint64_t now_ms, uint64_t *ret_first_seq);
+/* After PRUNED: an honest one has nothing below this revision. */
+uint64_t stream_floor_revision(const struct stream *stream);
 /* Why it is refused or silent, for a reader at record `next`. Others may be further back. */
 void stream_explain(const struct stream *stream, uint64_t next,
                     struct apm2_error_detail *ret_detail);

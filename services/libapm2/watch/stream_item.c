@@ -1,10 +1,12 @@
 #include "services/libapm2/watch/stream_item.h"
 
+#include "common/pure/stream/stream_party.h"
+
 static bool read_change(struct span bytes, struct stream_item *item)
 {
     struct wire_stream_change change;
 
-    if (wire_decode_as(WIRE_stream_change, bytes, &change) != WIRE_OK)
+    if (wire_decode_as(WIRE_stream_change, stream_party_split(bytes, NULL), &change) != WIRE_OK)
         return false;
     item->topic.resource = change.resource;
     item->epoch = change.epoch;
@@ -17,7 +19,7 @@ static bool read_record(struct span bytes, struct stream_item *item)
     struct wire_stream_record record;
     struct wire_event event;
 
-    if (wire_decode_as(WIRE_stream_record, bytes, &record) != WIRE_OK)
+    if (wire_decode_as(WIRE_stream_record, stream_party_split(bytes, NULL), &record) != WIRE_OK)
         return false;
     item->topic = stream_topic_of(record.event);
     item->epoch = record.epoch;

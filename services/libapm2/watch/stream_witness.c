@@ -5,24 +5,26 @@
 
 #include "common/pure/stream/stream_tally.h"
 
-static bool is_sound(const struct typed_reply *reply, const struct wire_stream_request *question)
+static bool is_sound(const struct typed_reply *reply, const struct wire_stream_request *question,
+                     struct eras *ret_eras)
 {
-    struct eras eras;
-
     return reply != NULL && reply->kind == REPLY_STREAM &&
            stream_page_is_sound(&reply->stream, question->from) &&
            ((question->flags & READ_WITNESS) != 0 || !stream_page_has_digests(&reply->stream)) &&
-           eras_decode(reply->stream.eras, &eras) && reply->stream.first_seq <= INT64_MAX;
+           eras_decode(reply->stream.eras, ret_eras) && reply->stream.first_seq <= INT64_MAX;
 }
 
 static enum witness_news take_page(struct stream_witness *witness, struct request *reply,
                                    uint64_t now_ms)
 {
-    if (!is_sound(reply->typed, &witness->question.stream))
+    struct eras eras;
+
+    if (!is_sound(reply->typed, &witness->question.stream, &eras))
         return WITNESS_NONSENSE;
     const struct wire_stream_page page = reply->typed->stream;
     if (page.first_seq > witness->question.stream.from) {
         witness->first_seq = page.first_seq;
+        witness->first_revision = eras_offset_of(&eras, page.first_seq) + page.first_seq + 1;
         witness->refusal = APM_ERR_PRUNED;
         return WITNESS_REFUSAL;
     }

@@ -24,8 +24,9 @@ struct stream_witness {
     uint64_t page_from, page_ms;
     bool is_set_aside; /* the page names other eras than the stream's */
 
-    enum apm_err refusal; /* of the last question; APM_OK: none */
-    uint64_t first_seq;   /* PRUNED */
+    enum apm_err refusal;    /* of the last question; APM_OK: none */
+    uint64_t first_seq;      /* PRUNED */
+    uint64_t first_revision; /* of that record */
     char refusal_text[200];
 };
 

@@ -6,6 +6,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/stream/token_view.h"
 #include "services/libapm2/watch/channel.h"
 #include "services/libapm2/watch/watch_shared.h"
 
@@ -279,15 +280,34 @@ static void fail_as_cut(struct subscription *subscription)
     subscription_fail(subscription, &why, false);
 }
 
+/* If a user's number can mean both, a watch of leases takes the earlier place, so that it misses
+ * nothing. A reader of records means a record, if there is one. */
+static bool starts_at_token(const struct subscription *subscription, const struct eras *eras)
+{
+    const struct subscription_plan *plan = &subscription->plan;
+    const uint64_t number = plan->from.next;
+
+    if (plan->start == START_AT_CURSOR) /* an older library may have made it */
+        return plan->from.offset == 0 && token_view_applies(eras);
+    if (plan->start != START_AT_NUMBER || subscription->has_begun)
+        return plan->start == START_AT_TOKEN;
+    const struct era rest = eras_find_token(eras, number);
+    return number >= ERAS_FAR ||
+           (rest.offset > 0 && rest.offset + rest.first_seq == number &&
+            (plan->kind == STREAM_CHANGES || number > subscription->n_records));
+}
+
 bool subscription_judge(struct subscription *subscription, const struct eras *eras)
 {
     struct stream_cursor *cursor = &subscription->cursor;
-    bool has_era = subscription->has_begun || subscription->plan.has_era;
+    bool has_era = subscription->has_begun || subscription->plan.start == START_AT_CURSOR;
+    /* A token that is still ahead may belong to an era that the stream learns only now. */
+    const bool is_at_start = !subscription->has_begun || cursor->next == subscription->first;
 
-    if (!has_era && cursor->next >= SUBSCRIPTION_FAR) {
-        const struct era rest = eras_find_token(eras, cursor->next);
+    if (is_at_start && starts_at_token(subscription, eras)) {
+        const struct era rest = eras_find_token(eras, subscription->plan.from.next);
         cursor->offset = rest.offset;
-        cursor->next = rest.first_seq;
+        cursor->next = subscription->first = rest.first_seq;
         has_era = true;
     }
     enum era_verdict verdict = has_era ? eras_judge(eras, cursor->offset, cursor->next) : ERA_KEPT;

@@ -19,12 +19,18 @@
 #define SUBSCRIPTION_BYTES_MAX (1u * MIB)
 /* Of one engine. Beyond it, a subscription has room for one item. */
 #define SUBSCRIPTIONS_BYTES_MAX (64u * MIB)
-/* No namespace has so many records, so a higher number is a token. */
-#define SUBSCRIPTION_FAR (UINT64_C(1) << 48)
 
 #define SUBSCRIPTION_STEPS_MAX 64u
 
 _Static_assert(EVENT_NONE < 64, "a set of event types is one bit each");
+
+/* What a plan's `from` holds. */
+enum subscription_start {
+    START_AT_RECORD, /* `next` is a record's number, in whichever era */
+    START_AT_CURSOR, /* `offset` names the era too */
+    START_AT_TOKEN,  /* `next` is a token, which is a revision less one */
+    START_AT_NUMBER, /* a user's number, which may be a token or a record's */
+};
 
 struct subscription_plan {
     char space[ID_BYTES_MAX + 1];
@@ -38,10 +44,11 @@ struct subscription_plan {
     uint32_t n_steps;
 
     struct stream_cursor from;
-    bool has_era;      /* else `from.offset` says nothing */
+    enum subscription_start start;
     bool skips_pruned; /* it begins later instead of failing */
     uint64_t end;      /* the first position that is not wanted; UINT64_MAX: none */
     uint64_t lag_max_ms;
+    bool is_apart; /* it has a channel of its own */
 };
 
 /* A hash of the step's name. Every watch has a plan, and the names would take 4 KiB of it. */

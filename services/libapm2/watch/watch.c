@@ -79,6 +79,8 @@ static void subscribe(struct apm2_watch *watch, uint64_t n_records)
         plan.from =
             (struct stream_cursor){.epoch = watch->task.engine->cluster->epoch,
                                    .next = n_records - earlier_ms(n_records, watch->plan.n_before)};
+    if (watch->plan.is_from_now && plan.kind == STREAM_OBJECTS)
+        plan.start = START_AT_TOKEN;
     if (watch->plan.ends_at_newest)
         plan.end = n_records;
     watch->subscription = subscription_new(&watch->task, &plan);
@@ -89,8 +91,8 @@ static void start_probe(struct apm2_watch *watch)
 {
     struct subscription_plan plan = watch->plan.subscription;
 
-    plan.from = (struct stream_cursor){.next = SUBSCRIPTION_FAR - 1};
-    plan.has_era = false;
+    plan.from = (struct stream_cursor){.next = ERAS_FAR - 1};
+    plan.start = START_AT_RECORD;
     if (watch->probe == NULL)
         watch->probe = subscription_new(&watch->task, &plan);
 }
@@ -396,6 +398,20 @@ bool apm2_watch_objects(struct apm2_session *session, const struct apm2_watch_op
                         struct apm2_watch **ret_watch, struct apm2_error_detail *ret_detail)
 {
     return open_watch(session, options, STREAM_OBJECTS, ret_watch, ret_detail);
+}
+
+void apm2_watch_keep_apart(struct apm2_watch *watch)
+{
+    engine_lock(watch->task.engine);
+    struct subscription *subscription = watch->subscription;
+    watch->plan.subscription.is_apart = true;
+    if (subscription != NULL)
+        subscription->plan.is_apart = true;
+    if (subscription != NULL && subscription->channel != NULL) {
+        channel_leave(subscription);
+        channel_join(subscription);
+    }
+    engine_unlock(watch->task.engine);
 }
 
 void apm2_watch_close(struct apm2_watch **watch)

@@ -7,7 +7,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
-#include "common/pure/stream/stream_entry.h"
+#include "common/pure/stream/stream_party.h"
 #include "services/libapm2/confirm/object_copy.h"
 #include "common/platform/json/json_show.h"
 
@@ -66,6 +66,16 @@ static void put_flag(struct watch_item *item, const char *name, bool is_set)
 {
     if (is_set)
         (void)buf_text(put_name(item, name), "true");
+}
+
+static void put_party(struct watch_item *item, const struct key *key, struct joint_name member)
+{
+    if (key_eq(key, &joint_root_key))
+        put_text(item, "acts_for", JOINT_ROOT_TEXT);
+    else if (!key_is_zero(key))
+        put_hex(item, "issuer", key->b);
+    if (joint_name_is_set(&member))
+        put_text(item, "member", member.text);
 }
 
 /* NULL is left out. */
@@ -131,6 +141,7 @@ void watch_item_of_holder(struct watch_item *item, const struct holder *holder)
     begin_change(item, APM2_ITEM_HELD, text_span(holder->resource), text_span(holder->name));
     put_u64(item, "token", item->shown.token = holder->token);
     put_hash(item, "lease_id", &holder->id);
+    put_party(item, &holder->issuer, holder->member);
     put_flag(item, "provisional", holder->is_provisional);
     put_flag(item, "ending", holder->is_over);
     put_u64(item, "seq", item->shown.seq = holder->seq);
@@ -161,9 +172,11 @@ void watch_item_of_change(struct watch_item *item, struct span bytes, uint64_t o
                                                 [CHANGE_RELEASED] = APM2_ITEM_RELEASED,
                                                 [CHANGE_EXPIRED] = APM2_ITEM_EXPIRED};
     struct wire_stream_change change;
+    struct wire_stream_party party;
     char former[EVENT_HOLDER_MAX + 1];
 
-    MUST(wire_decode_as(WIRE_stream_change, bytes, &change) == WIRE_OK &&
+    MUST(wire_decode_as(WIRE_stream_change, stream_party_split(bytes, &party), &change) ==
+             WIRE_OK &&
          change.kind < N_ELEMENTS(kinds));
     bool is_grant = kinds[change.kind] == APM2_ITEM_GRANTED;
     begin_change(item, kinds[change.kind], change.resource,
@@ -173,6 +186,7 @@ void watch_item_of_change(struct watch_item *item, struct span bytes, uint64_t o
     if (change.kind == CHANGE_EXPIRED)
         put_text(item, "former_holder", keep(change.holder, former, sizeof(former)));
     put_hash(item, "lease_id", &change.lease_id);
+    put_party(item, &party.key, joint_name_of(party.member));
     put_flag(item, "provisional", change.kind == CHANGE_OFFERED);
     put_u64(item, "seq", item->shown.seq = change.seq);
     put_u64(item, "height", change.height);
@@ -248,8 +262,9 @@ void watch_item_of_object_change(struct watch_item *item, const struct stream_it
 void watch_item_of_record(struct watch_item *item, struct span bytes)
 {
     struct wire_stream_record record;
+    struct wire_stream_party party;
 
-    MUST(wire_decode_as(WIRE_stream_record, bytes, &record) == WIRE_OK);
+    MUST(wire_decode_as(WIRE_stream_record, stream_party_split(bytes, &party), &record) == WIRE_OK);
     json_t *event = step_or_event_json(record.event);
     bool is_derived = hash_is_zero(&record.bundle);
 
@@ -268,6 +283,7 @@ void watch_item_of_record(struct watch_item *item, struct span bytes)
         put_u64(item, "position", record.in_bundle);
         put_hex(item, "actor", record.actor.b);
     }
+    put_party(item, &party.key, joint_name_of(party.member));
     put_json(item, "event", event);
     json_decref(event);
     put_u64(item, "time_ms", record.time_ms);

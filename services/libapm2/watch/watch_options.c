@@ -70,12 +70,11 @@ static bool read_types(const char *list, struct subscription_plan *plan,
     return true;
 }
 
-/* A revision is a token plus one. A low one is from before all recoveries, which may have cut it.
- */
+/* A revision is a token plus one. */
 static void begin_at_revision(struct subscription_plan *place)
 {
     place->from.next -= place->from.next > 0;
-    place->has_era = place->from.next < SUBSCRIPTION_FAR;
+    place->start = START_AT_TOKEN;
 }
 
 static bool read_from(const struct apm2_session *session, const char *from, struct watch_plan *plan,
@@ -91,11 +90,13 @@ static bool read_from(const struct apm2_session *session, const char *from, stru
     switch (stream_cursor_read(from, &session->engine->cluster->genesis->chain, place->space,
                                &place->from)) {
     case CURSOR_OK:
-        place->has_era = true;
+        place->start = START_AT_CURSOR;
         return true;
     case CURSOR_NUMBER:
         if (place->kind == STREAM_OBJECTS)
             begin_at_revision(place);
+        else
+            place->start = START_AT_NUMBER;
         return true;
     case CURSOR_MALFORMED:
         break;

@@ -1,4 +1,4 @@
-/* body_wait: the times that docs/reads.md states for the sender of a watch. */
+/* body_wait: the times that services/libapm2/confirm/README.md states for a watch's sender. */
 #include "common/pure/stream/body_wait.h"
 
 #include "common/pure/base/limits.h"

@@ -2,6 +2,7 @@
 #include "common/pure/stream/stream_cursor.h"
 
 #include "common/pure/stream/eras.h"
+#include "common/pure/stream/token_view.h"
 #include "tests/support/unit.h"
 
 static const struct hash chain = {{1}}, other_chain = {{2}};
@@ -88,6 +89,41 @@ START_TEST(records_and_tokens_find_their_era)
 }
 END_TEST
 
+/* A raise by 10 after 100 records, one to 5000 after 150, and a recovery that has kept 200. */
+START_TEST(a_small_raise_cuts_no_token)
+{
+    const struct eras raised = {4, {{0, 0}, {10, 100}, {5000, 150}, {ERAS_FAR, 200}}};
+    const uint64_t rows[][3] = {{50, 0, 50},       {99, 0, 99},       {105, 10, 100},
+                                {111, 10, 101},    {159, 10, 149},    {161, 5000, 150},
+                                {5151, 5000, 151}, {5300, 5000, 300}, {ERAS_FAR, ERAS_FAR, 200}};
+
+    for (size_t i = 0; i < N_ELEMENTS(rows); i++) {
+        const struct era found = eras_find_token(&raised, rows[i][0]);
+        ck_assert_uint_eq(found.offset, rows[i][1]);
+        ck_assert_uint_eq(found.first_seq, rows[i][2]);
+        ck_assert_int_eq(eras_judge(&raised, found.offset, found.first_seq),
+                         rows[i][0] == 5300 ? ERA_CUT : ERA_KEPT);
+    }
+}
+END_TEST
+
+START_TEST(old_readers_get_tokens_for_numbers)
+{
+    const struct eras raised = {2, {{0, 0}, {ERAS_FAR / 4, 100}}};
+    struct wire_stream_change change = {
+        .position = 100, .height = 300, .seq = 101, .resource = span_of("r", 1)};
+    uint8_t item[200], expected[200];
+    const size_t size = wire_encode(WIRE_stream_change, &change, item, sizeof(item));
+
+    change.position += ERAS_FAR / 4;
+    change.seq += ERAS_FAR / 4;
+    const size_t longer = wire_encode(WIRE_stream_change, &change, expected, sizeof(expected));
+    ck_assert_uint_eq(longer, size + TOKEN_VIEW_EXTRA_BYTES);
+    ck_assert_uint_eq(token_view_renumber(&raised, STREAM_CHANGES, item, size), longer);
+    ck_assert_mem_eq(item, expected, longer);
+}
+END_TEST
+
 START_TEST(eras_travel_whole_and_in_order)
 {
     const struct eras backwards = {2, {{5000, 100}, {0, 0}}}, older = {1, {{0, 0}}};
@@ -110,5 +146,7 @@ UNIT_MAIN("stream_cursor", NULL, NULL, {
     tcase_add_test(tc, a_cursor_in_the_wrong_place_or_damaged_is_refused);
     tcase_add_test(tc, only_a_reader_beyond_the_cut_is_refused);
     tcase_add_test(tc, records_and_tokens_find_their_era);
+    tcase_add_test(tc, a_small_raise_cuts_no_token);
+    tcase_add_test(tc, old_readers_get_tokens_for_numbers);
     tcase_add_test(tc, eras_travel_whole_and_in_order);
 })
