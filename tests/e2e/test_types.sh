@@ -19,5 +19,11 @@ jq '.states.open.lapse.after = "300ms"' "$ORDER" >"$WORK/brief.json"
 must apm2 schema register "$WORK/brief.json" --prefix brief/ --node n1
 must apm2 object step brief/1 shop.Placed "$(order_of 5)" --node n4
 wait_until 30 "the order lapses although nobody writes" is_expired
+
+# A script that registered this with 0.3.0 keeps working, and is told of the dropped bound.
+echo '{"properties": {"n": {"maxValue": 9}}}' >"$WORK/slip.json"
+apm2 schema register "$WORK/slip.json" --prefix slip/ --json </dev/null |
+    jq -e '.changed and any(.notes[]; .what | contains("looks like a constraint"))' >/dev/null ||
+    fail "a script cannot register a schema with an unknown keyword, or gets no note"
 assert_agreement
 pass

@@ -131,7 +131,9 @@ struct definition {
     struct list bytes;
     struct piece name;
     struct list states, steps, keys;
-    uint32_t need;
+    struct list group_names; /* a piece for each key; empty without groups */
+    uint32_t need, n_groups;
+    uint16_t group_bits[DEFINITION_APPROVERS_MAX]; /* by key: all keys of its group */
     uint32_t weight;
     uint32_t voting, awaiting_use; /* bits of states */
     struct piece shared;           /* the source of $defs */

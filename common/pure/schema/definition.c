@@ -24,6 +24,13 @@ bool definition_is_extended(const struct definition *definition)
     return definition->is_extended;
 }
 
+uint32_t definition_rules(const struct definition *definition)
+{
+    if (definition->n_groups > 0)
+        return 5;
+    return definition->is_extended ? 4 : 3;
+}
+
 bool definition_is_retired(const struct definition *definition)
 {
     return definition->is_retired;
@@ -121,7 +128,8 @@ uint32_t definition_find_step(const struct definition *definition, struct span n
 struct definition_approvers definition_approvers(const struct definition *definition)
 {
     return (struct definition_approvers){definition->need, definition->keys.n,
-                                         compiled_at(definition, definition->keys.at)};
+                                         compiled_at(definition, definition->keys.at),
+                                         definition->n_groups};
 }
 
 uint32_t definition_find_approver(const struct definition *definition, const struct key *key)
@@ -132,6 +140,41 @@ uint32_t definition_find_approver(const struct definition *definition, const str
         if (key_eq(&approvers.keys[i], key))
             return i;
     return DEFINITION_UNKNOWN;
+}
+
+struct span definition_approver_group(const struct definition *definition, uint32_t approver)
+{
+    const struct piece *names = compiled_at(definition, definition->group_names.at);
+
+    MUST(approver < definition->keys.n);
+    return definition->n_groups > 0 ? compiled_piece(definition, names[approver]) : span_of("", 0);
+}
+
+uint32_t definition_group_bits(const struct definition *definition, uint32_t approver)
+{
+    MUST(approver < definition->keys.n);
+    return definition->n_groups > 0 ? definition->group_bits[approver] : 1u << approver;
+}
+
+uint32_t definition_count_groups(const struct definition *definition, uint32_t approvers)
+{
+    uint32_t n = 0;
+
+    for (; approvers != 0; n++)
+        approvers &= ~definition_group_bits(definition, (uint32_t)__builtin_ctz(approvers));
+    return n;
+}
+
+bool definition_has_same_policy(const struct definition *a, const struct definition *b)
+{
+    const struct definition_approvers one = definition_approvers(a),
+                                      other = definition_approvers(b);
+    bool is_same = one.need == other.need && one.n_keys == other.n_keys;
+
+    for (uint32_t i = 0; is_same && i < one.n_keys; i++)
+        is_same = key_eq(&one.keys[i], &other.keys[i]) &&
+                  definition_group_bits(a, i) == definition_group_bits(b, i);
+    return is_same;
 }
 
 bool definition_takes_votes(const struct definition *definition, uint32_t state)

@@ -4,7 +4,8 @@
  * Pure. docs/types.md describes the language. A definition's bytes are its JSON document as one
  * canonical value (value.h); common/platform/schema/ converts. definition_read checks the bytes
  * once and compiles them. What it accepts, and every verdict below, is part of the rules.
- * Rules 3 know the basic language, and rules 4 the extended one, which includes it.
+ * Rules 3 know the basic language, and rules 4 the extended one, which includes it. Both may
+ * have groups of approvers, which execution accepts from rules 5 on.
  *
  * A compiled definition is one block of definition_size() bytes without pointers, about three
  * times as large as its bytes, which it contains. It may be copied to any address that is a
@@ -53,6 +54,8 @@ const struct definition *definition_read(struct span bytes, struct definition_ro
 const struct definition *definition_read_basic(struct span bytes, struct definition_room *room,
                                                struct schema_fault *ret_fault);
 bool definition_is_extended(const struct definition *definition);
+/* The oldest version of the rules that accepts it. */
+uint32_t definition_rules(const struct definition *definition);
 /* No step creates objects any more. */
 bool definition_is_retired(const struct definition *definition);
 
@@ -113,11 +116,19 @@ uint32_t definition_find_step(const struct definition *definition, struct span n
 struct definition_approvers {
     uint32_t need;          /* k; 0: no step needs approval */
     uint32_t n_keys;        /* n */
-    const struct key *keys; /* distinct, in the file's order */
+    const struct key *keys; /* distinct; by the names of their groups, then in the file's order */
+    uint32_t n_groups;      /* 0: there are none, and `need` counts keys */
 };
 
 struct definition_approvers definition_approvers(const struct definition *definition);
 uint32_t definition_find_approver(const struct definition *definition, const struct key *key);
+/* The name of the approver's group. It is empty without groups. */
+struct span definition_approver_group(const struct definition *definition, uint32_t approver);
+/* These two use a bit for each approver. Without groups, each approver is a group of its own. */
+uint32_t definition_group_bits(const struct definition *definition, uint32_t approver);
+uint32_t definition_count_groups(const struct definition *definition, uint32_t approvers);
+/* Do both have the same keys, in the same order and groups, and the same k? */
+bool definition_has_same_policy(const struct definition *a, const struct definition *b);
 bool definition_takes_votes(const struct definition *definition, uint32_t state);
 /* An approved state awaits its use if a step leaves it that cannot be taken during a vote. For such
  * a state, returns the state in which it is voted on. Otherwise DEFINITION_UNKNOWN. */
@@ -135,6 +146,10 @@ bool definition_check_payload(const struct definition *definition, uint32_t step
  * kind and target of its lapse. Durations and approvers may change. The work is bounded. */
 bool definition_is_compatible(const struct definition *older, const struct definition *newer,
                               struct schema_fault *ret_fault);
+/* The verdict up to rules 4, which refuse more changes of a `oneOf`. A yes here is a yes above. */
+bool definition_is_compatible_in_rules_4(const struct definition *older,
+                                         const struct definition *newer,
+                                         struct schema_fault *ret_fault);
 
 /* The part of that on which existing objects depend: the type's name, its states and their lapses.
  */

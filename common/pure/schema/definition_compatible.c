@@ -92,6 +92,18 @@ static bool has_same_source(const struct cover *cover, uint32_t before, uint32_t
            span_eq(compiled_piece(older, older->shared), compiled_piece(newer, newer->shared));
 }
 
+/* The comparison of rules 4 comes first, so all that it accepted still fits into the limit of work.
+ * A saved state depends on that, because its versions are compared again when it is loaded. */
+static bool keeps_payload(struct cover *cover, place before, place now)
+{
+    cover->separates_branches = false;
+    if (node_covers(cover, before, now))
+        return true;
+    cover->separates_branches =
+        !cover->is_rules_4 && cover->newer->is_extended && cover->work < cover->work_max;
+    return cover->separates_branches && node_covers(cover, before, now);
+}
+
 static bool keeps_step(struct cover *cover, uint32_t step)
 {
     const struct definition_step before = definition_step(cover->older, step);
@@ -105,8 +117,8 @@ static bool keeps_step(struct cover *cover, uint32_t step)
         return false;
     if (cover->newer->is_extended && has_same_source(cover, step, found))
         return true;
-    return node_covers(cover, compiled_step(cover->older, step)->payload,
-                       compiled_step(cover->newer, found)->payload) ||
+    return keeps_payload(cover, compiled_step(cover->older, step)->payload,
+                         compiled_step(cover->newer, found)->payload) ||
            schema_fault_in(cover->fault, "payload");
 }
 
@@ -157,6 +169,16 @@ bool definition_is_compatible(const struct definition *older, const struct defin
                               struct schema_fault *ret_fault)
 {
     return keeps_parts(cover_of(older, newer, ret_fault), count_parts(older));
+}
+
+bool definition_is_compatible_in_rules_4(const struct definition *older,
+                                         const struct definition *newer,
+                                         struct schema_fault *ret_fault)
+{
+    struct cover cover = cover_of(older, newer, ret_fault);
+
+    cover.is_rules_4 = true;
+    return keeps_parts(cover, count_parts(older));
 }
 
 bool definition_keeps_states(const struct definition *older, const struct definition *newer,

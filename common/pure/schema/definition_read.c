@@ -1,5 +1,6 @@
 /* Reads a definition's top level and its approvers. */
 #include "common/pure/base/hash.h"
+#include "common/pure/event/joint.h"
 #include "common/pure/schema/compiler.h"
 
 #define BAD(compiler, ...) COMPILER_FAIL(compiler, LIFE_CYCLE, __VA_ARGS__)
@@ -29,36 +30,92 @@ static bool read_key(struct compiler *compiler, struct span value, struct key *k
     return true;
 }
 
-static bool read_keys(struct compiler *compiler, struct span value)
+/* The approvers that have been read so far. */
+struct approver_list {
+    uint32_t n;
+    struct key keys[DEFINITION_APPROVERS_MAX];
+    struct piece groups[DEFINITION_APPROVERS_MAX];
+};
+
+static bool read_keys(struct compiler *compiler, struct span value, struct approver_list *list)
 {
     struct reader reader = reader_of(value);
     const uint32_t n = reader_array(&reader, DEFINITION_APPROVERS_MAX);
 
     if (n == 0)
         return BAD(compiler, "must be a list of 1 to %u public keys", DEFINITION_APPROVERS_MAX);
-    struct key *keys = compiler_add(compiler, n, sizeof(*keys), &compiler->definition->keys);
+    if (n > DEFINITION_APPROVERS_MAX - list->n)
+        return BAD(compiler, "all groups together may have at most %u keys",
+                   DEFINITION_APPROVERS_MAX);
     for (uint32_t i = 0; i < n; i++)
-        if (!read_key(compiler, value_take(&reader), keys, i))
+        if (!read_key(compiler, value_take(&reader), list->keys, list->n++))
             return schema_fault_in_item(compiler->fault, i);
+    return true;
+}
+
+static bool read_group(struct compiler *compiler, struct span name, struct span keys,
+                       struct approver_list *list)
+{
+    const struct joint_name checked = joint_name_of(name);
+    const uint32_t first = list->n;
+
+    if (!joint_name_is_set(&checked))
+        return COMPILER_FAIL(compiler, NAME, "a group's name has " JOINT_NAME_RULE);
+    if (!read_keys(compiler, keys, list))
+        return false;
+    for (uint32_t i = first; i < list->n; i++) {
+        list->groups[i] = piece_of(compiler->bytes, name);
+        compiler->definition->group_bits[i] = (uint16_t)((1u << list->n) - (1u << first));
+    }
+    return true;
+}
+
+static bool read_groups(struct compiler *compiler, struct span value, struct approver_list *list)
+{
+    struct definition *definition = compiler->definition;
+    struct reader reader = reader_of(value);
+
+    definition->n_groups = reader_map(&reader, DEFINITION_APPROVERS_MAX);
+    if (definition->n_groups == 0)
+        return BAD(compiler, "must be an object of 1 to %u groups, such as {\"acme\": [KEY, KEY]}",
+                   DEFINITION_APPROVERS_MAX);
+    for (uint32_t i = 0; i < definition->n_groups; i++) {
+        const struct span name = reader_str(&reader, SIZE_MAX);
+        if (!read_group(compiler, name, value_take(&reader), list))
+            return schema_fault_in_field(compiler->fault, name);
+    }
+    memcpy(compiler_add(compiler, list->n, sizeof(struct piece), &definition->group_names),
+           list->groups, list->n * sizeof(struct piece));
     return true;
 }
 
 static bool read_approvers(struct compiler *compiler, struct span value)
 {
-    enum { NEED, KEYS, N_MEMBERS };
-    static const char *const names[] = {"need", "keys", NULL};
+    enum { NEED, KEYS, GROUPS, N_MEMBERS };
+    static const char *const names[] = {"need", "keys", "groups", NULL};
+    struct definition *definition = compiler->definition;
+    struct approver_list list = {.n = 0};
     struct span members[N_MEMBERS];
     uint64_t need = 0;
 
     if (!compiler_members(compiler, value, names, members))
         return false;
-    if (!read_keys(compiler, members[KEYS]))
-        return schema_fault_in(compiler->fault, names[KEYS]);
+    const bool has_groups = members[GROUPS].size > 0;
+    const char *counted = names[has_groups ? GROUPS : KEYS];
+    if (has_groups && members[KEYS].size > 0)
+        return BAD(compiler, "must have either `keys` or `groups`; put each key into a group");
+    if (has_groups ? !read_groups(compiler, members[GROUPS], &list)
+                   : !read_keys(compiler, members[KEYS], &list))
+        return schema_fault_in(compiler->fault, counted);
+    memcpy(compiler_add(compiler, list.n, sizeof(struct key), &definition->keys), list.keys,
+           list.n * sizeof(struct key));
     if (members[NEED].size == 0)
-        return BAD(compiler, "must say how many of the keys have to approve: `need`, or --need K");
-    if (!compiler_integer(compiler, members[NEED], compiler->definition->keys.n, &need))
+        return BAD(compiler, "must say how many of the %s have to approve: `need`, or --need K",
+                   counted);
+    if (!compiler_integer(compiler, members[NEED], has_groups ? definition->n_groups : list.n,
+                          &need))
         return schema_fault_in(compiler->fault, names[NEED]);
-    compiler->definition->need = (uint32_t)need;
+    definition->need = (uint32_t)need;
     return true;
 }
 

@@ -8,6 +8,8 @@
 #define BAD_NAME(compiler, ...) COMPILER_FAIL(compiler, NAME, __VA_ARGS__)
 #define NONE_BIT DEFINITION_BIT(DEFINITION_NONE)
 #define DEFAULT_RIGHT "object/write"
+/* The events of later rules reserve no names, because released ledgers may have types with them. */
+#define RESERVING_RULES 4u
 
 static bool check_spelling(struct compiler *compiler, struct span name, uint32_t max)
 {
@@ -33,7 +35,7 @@ bool compiler_type_name(struct compiler *compiler, struct span value)
     (void)value_as_text(value, &name);
     if (!check_spelling(compiler, name, DEFINITION_NAME_MAX))
         return false;
-    if (event_type_of(name) != EVENT_NONE)
+    if (event_type_of(name) != EVENT_NONE && event_rules(event_type_of(name)) <= RESERVING_RULES)
         return BAD_NAME(compiler, "%.*s is a built-in name; choose another, such as \"shop.order\"",
                         SCHEMA_NAME(name));
     compiler->definition->name = piece_of(compiler->bytes, name);

@@ -333,6 +333,9 @@ static bool covers_old_fields(struct cover *cover, const struct node *older,
 
     for (uint32_t i = 0; i < older->properties.n; i++) {
         const struct span name = compiled_piece(cover->older, fields[i].name);
+        if (older == cover->limited && cover_spend(cover, work_of_name(cover, name)) &&
+            node_of_field(cover->newer, cover->limit, name)->kinds == 0)
+            continue;
         if (!covers_field(cover, older, newer, name))
             return schema_fault_in_field(cover->fault, name);
     }
@@ -416,16 +419,26 @@ bool node_covers(struct cover *cover, place older, place newer)
 
 bool cover_try(struct cover *cover, place older, place newer)
 {
-    struct cover quiet = {cover->older, cover->newer, cover->work, cover->work_max, NULL};
-    const bool is_covered = node_covers(&quiet, older, newer);
+    struct cover quiet = *cover;
 
+    quiet.fault = NULL;
+    const bool is_covered = node_covers(&quiet, older, newer);
     cover->work = quiet.work;
     return is_covered;
 }
 
+struct cover cover_reversed(const struct cover *cover)
+{
+    return (struct cover){.older = cover->newer,
+                          .newer = cover->older,
+                          .work = cover->work,
+                          .work_max = cover->work_max,
+                          .separates_branches = cover->separates_branches};
+}
+
 bool cover_try_reverse(struct cover *cover, place older, place newer)
 {
-    struct cover reverse = {cover->newer, cover->older, cover->work, cover->work_max, NULL};
+    struct cover reverse = cover_reversed(cover);
     const place part = newer, whole = older;
     const bool is_covered = node_covers(&reverse, part, whole);
 

@@ -20,6 +20,10 @@ struct cover {
     const struct definition *older, *newer;
     uint32_t work, work_max;
     struct schema_fault *fault;
+    bool is_rules_4;
+    bool separates_branches; /* of a oneOf that has no tag */
+    /* Of the older schema `limited`, only values matter that also fit the newer schema `limit`. */
+    const struct node *limited, *limit;
 };
 
 bool node_covers(struct cover *cover, place older, place newer);
@@ -31,10 +35,17 @@ bool cover_spend(struct cover *cover, size_t work);
 /* node_covers without a fault, and the same from the newer schema to the older one. */
 bool cover_try(struct cover *cover, place older, place newer);
 bool cover_try_reverse(struct cover *cover, place older, place newer);
+/* A comparison from the newer version to the older one, without a fault. Copy its work back. */
+struct cover cover_reversed(const struct cover *cover);
 /* Unless the older schema lists its values, this ignores allOf, anyOf, oneOf and not on both sides.
  */
 bool cover_keywords(struct cover *cover, const struct node *older, const struct node *newer);
 /* union_cover.c: with those four. */
 bool cover_whole(struct cover *cover, const struct node *older, const struct node *newer);
+/* node_disjoint.c: does no value fit both? A yes is always true. */
+bool nodes_are_disjoint(struct cover *cover, const struct node *older, const struct node *newer);
+/* A schema that this field of the node's objects has to fit. Others may apply too. */
+const struct node *node_of_field(const struct definition *definition, const struct node *node,
+                                 struct span name);
 
 #endif

@@ -1,6 +1,6 @@
 /* Compares schemas that have allOf, anyOf, oneOf or not. The newer schema is split into its
- * demands, and each has to follow from the older one. No result is negated, so a yes is always
- * true. */
+ * demands, and each has to follow from the older one. A failed proof never leads to a yes, so a yes
+ * is always true. */
 #include "common/pure/schema/node_cover.h"
 
 /* One thing that a newer schema demands. The function looks only at the older node itself. */
@@ -151,6 +151,57 @@ static bool are_equivalent(struct cover *cover, struct list before, struct list 
     return true;
 }
 
+/* The values that fit `node`, but no branch of the older oneOf `siblings` other than number `own`.
+ */
+struct exclusive {
+    const struct node *node;
+    struct list siblings;
+    uint32_t own;
+};
+
+/* Does none of these values fit the newer branch number `i`? That holds if the two are disjoint, or
+ * if all that they share also fits a sibling, so that the older oneOf refused it. */
+static bool avoids_branch(struct cover *cover, struct exclusive older, struct list branches,
+                          uint32_t i)
+{
+    struct node shared = *compiled_branch(cover->newer, branches, i);
+    bool avoids = nodes_are_disjoint(cover, older.node, &shared);
+    struct cover reverse = cover_reversed(cover);
+
+    shared.kinds &= older.node->kinds;
+    reverse.limited = &shared;
+    reverse.limit = older.node;
+    for (uint32_t k = 0; k < older.siblings.n && !avoids && cover_spend(&reverse, 2); k++) {
+        const uint32_t sibling = (i + k) % older.siblings.n; /* most branches keep their place */
+        avoids =
+            sibling != older.own &&
+            cover_whole(&reverse, &shared, compiled_branch(cover->older, older.siblings, sibling));
+    }
+    cover->work = reverse.work;
+    return avoids;
+}
+
+static bool fits_at_most_one(struct cover *cover, struct exclusive older, struct list branches)
+{
+    uint32_t n_possible = 0;
+
+    for (uint32_t i = 0; i < branches.n && n_possible <= 1; i++)
+        n_possible += !avoids_branch(cover, older, branches, i);
+    return n_possible <= 1;
+}
+
+static bool each_fits_exactly_one(struct cover *cover, const struct node *older, struct list before,
+                                  const struct alternatives *now)
+{
+    for (uint32_t i = 0; i < before.n; i++) {
+        const struct node branch = branch_within(cover, older, before, i);
+        if (!fits_at_most_one(cover, (struct exclusive){&branch, before, i}, now->branches) ||
+            !fits_branches(cover, &branch, now))
+            return false;
+    }
+    return before.n > 0;
+}
+
 /* Where branches may overlap, a wider one can make a value fit two. */
 static bool meets_one_of(struct cover *cover, const struct node *older, const struct node *newer)
 {
@@ -159,7 +210,11 @@ static bool meets_one_of(struct cover *cover, const struct node *older, const st
 
     if ((now->shared_kinds & older->kinds) == 0)
         return fits_branches(cover, older, now);
+    if (cover->separates_branches && before.n == 0 &&
+        fits_at_most_one(cover, (struct exclusive){.node = older}, now->branches))
+        return fits_branches(cover, older, now);
     return are_equivalent(cover, before, now->branches) ||
+           (cover->separates_branches && each_fits_exactly_one(cover, older, before, now)) ||
            NARROWER(cover, "has a new or changed `oneOf` whose branches may overlap; use `anyOf`, "
                            "or give each branch a required `const`");
 }

@@ -1,3 +1,4 @@
+#include "services/cli/cluster/key_names.h"
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/schema/schema_choice.h"
@@ -8,12 +9,19 @@ static const char *const columns[] = {"registered_ms", "namespace", "prefix",   
 static void print(const struct invocation *invocation, json_t *versions)
 {
     json_t *body = json_pack("{s:O}", "versions", versions);
+    struct key_namer namer = {.invocation = invocation,
+                              .takes_one_node = !has_option(invocation, OPTION_confirmed)};
 
+    for (size_t i = 0; i < json_array_size(versions); i++)
+        (void)key_namer_add(&namer, json_array_get(versions, i), "registered_by");
+    key_namer_release(&namer);
     if (say_is_json(invocation))
         output_json(body);
     else
-        list_objects_table(
-            &(struct object_list){.columns = columns, .n_columns = N_ELEMENTS(columns)}, versions);
+        list_objects_table(&(struct object_list){.columns = columns,
+                                                 .named = "registered_by",
+                                                 .n_columns = N_ELEMENTS(columns)},
+                           versions);
     json_decref(body);
 }
 

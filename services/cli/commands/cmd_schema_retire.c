@@ -1,22 +1,27 @@
 #include <stdio.h>
 
-#include "common/platform/schema/definition_json.h"
+#include "common/platform/schema/definition_retire.h"
 #include "services/cli/approval/policy_command.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/output/output_json.h"
 
-static enum apm_err make_retired(struct schema_change *change, struct command_error *error)
+static enum apm_err make_retired(struct schema_change *change, bool *ret_is_looser,
+                                 struct command_error *error)
 {
     struct error_detail detail = {""};
-    json_t *json = definition_json(change->present);
+    struct retirement retirement;
+    const enum apm_err err = definition_retire(change->present, &retirement, &detail);
 
-    (void)json_object_set_new(json, "retired", json_true());
-    const enum apm_err err = definition_of_json(json, NULL, &change->wanted, &detail);
-    json_decref(json);
-    return err == APM_OK ? APM_OK : command_fail(error, err, "%s", detail.text);
+    if (err != APM_OK)
+        return command_fail(error, err, "%s", detail.text);
+    if (retirement.is_looser && !say_is_json(change->writer.invocation))
+        (void)fprintf(stderr, "apm2: warning: " RETIREMENT_LOOSENS "\n");
+    change->wanted = retirement.definition;
+    *ret_is_looser = retirement.is_looser;
+    return APM_OK;
 }
 
-static void print(const struct schema_change *change)
+static void print(const struct schema_change *change, bool is_looser)
 {
     const struct invocation *invocation = change->writer.invocation;
     const bool is_free = change->present == NULL;
@@ -25,6 +30,8 @@ static void print(const struct schema_change *change)
                              (json_int_t)change->row.version, "changed", !change->is_unchanged,
                              "free", is_free);
 
+    if (is_looser && !is_free)
+        (void)json_object_set_new(json, "warning", json_string(RETIREMENT_LOOSENS));
     if (say_is_json(invocation))
         output_json(json);
     else if (is_free)
@@ -42,14 +49,21 @@ int cmd_schema_retire(const struct invocation *invocation)
     struct command_error error = {0};
     struct policy_change policy;
     struct schema_change *change = &policy.change;
+    bool is_looser = false;
 
     if (policy_change_open_existing(invocation, &policy, &error) == APM_OK &&
-        make_retired(change, &error) == APM_OK &&
+        make_retired(change, &is_looser, &error) == APM_OK &&
         confirm(invocation, "The type will get no new objects, and its objects can then be deleted",
                 &error) == APM_OK &&
         schema_change_register(change, &error) == APM_OK)
-        print(change);
-    if (change->is_proposed)
+        print(change, is_looser);
+    if (change->is_proposed) {
         schema_change_ask_approvers(change, &error);
+        const struct command_error usual = error;
+        command_hint(&error,
+                     "%s. In a joint namespace, T0 can do it instead: `apm2 namespace plan FILE "
+                     "--retire %s`",
+                     usual.hint, change->prefix);
+    }
     return schema_change_close(change, &error);
 }

@@ -6,9 +6,9 @@
 #define POOL_STEP_BYTES ((size_t)1 * MIB)
 #define POOL_BYTES_MIN ((size_t)16 * MIB)
 #define POOL_BYTES_MAX                                                                             \
-    ((size_t)NAMESPACES_MAX * TYPE_VERSIONS_MAX *                                                  \
-     (DEFINITION_SIZE_OF(TYPE_BYTES_MAX / TYPE_VERSIONS_MAX) * 2 + sizeof(struct type_version) +   \
-      sizeof(struct type)))
+    ((size_t)NAMESPACES_MAX * TYPE_KEPT_VERSIONS_MAX *                                             \
+     (DEFINITION_SIZE_OF(TYPE_KEPT_BYTES_MAX / TYPE_KEPT_VERSIONS_MAX) +                           \
+      sizeof(struct type_version) + sizeof(struct type)))
 
 _Static_assert(DEFINITION_BASIC_BYTES_MAX == EVENT_DEFINITION_MAX &&
                    DEFINITION_BYTES_MAX == EVENT_EXTENDED_DEFINITION_MAX,
@@ -122,16 +122,6 @@ static struct type *find_or_make(struct authority *authority, const struct type_
     return type;
 }
 
-static bool have_same_policy(const struct definition *a, const struct definition *b)
-{
-    const struct definition_approvers one = definition_approvers(a);
-    const struct definition_approvers other = definition_approvers(b);
-
-    return one.need == other.need &&
-           span_eq(span_of(one.keys, one.n_keys * sizeof(struct key)),
-                   span_of(other.keys, other.n_keys * sizeof(struct key)));
-}
-
 static void forget_next_version(struct type *type)
 {
     type->proposal = (struct type_proposal){.seq = 0};
@@ -148,7 +138,8 @@ struct type_version *type_add(struct authority *authority, const struct type_pla
     struct type_version *version = pool_take(&authority->types->pool, sizeof(*version));
     struct type *type = copy != NULL && version != NULL ? find_or_make(authority, plan) : NULL;
 
-    MUST(shelf->n_versions < TYPE_VERSIONS_MAX && weight <= TYPE_BYTES_MAX - shelf->n_bytes);
+    MUST(shelf->n_versions < TYPE_KEPT_VERSIONS_MAX &&
+         weight <= TYPE_KEPT_BYTES_MAX - shelf->n_bytes);
     if (type == NULL)
         return NULL;
     memcpy(copy, plan->definition, size);
@@ -163,10 +154,14 @@ struct type_version *type_add(struct authority *authority, const struct type_pla
         .number = number,
         .place = shelf->n_versions,
         .compatible_since = continues ? older->compatible_since : number,
-        .policy_since =
-            continues && have_same_policy(older->definition, copy) ? older->policy_since : number,
+        .policy_since = continues && definition_has_same_policy(older->definition, copy)
+                            ? older->policy_since
+                            : number,
         .origin = plan->origin,
     };
+    version->n_seats = definition_approvers(copy).n_keys;
+    memcpy(version->holders, definition_approvers(copy).keys,
+           version->n_seats * sizeof(struct key));
     type->newest = version;
     forget_next_version(type);
     shelf->versions[shelf->n_versions++] = version;

@@ -17,6 +17,11 @@
 /* In one namespace: the versions of all types, and the weights of their definitions. */
 #define TYPE_VERSIONS_MAX 256u
 #define TYPE_BYTES_MAX (1u * MIB)
+/* A retirement does not count if it outweighs the version that it retires by at most this. Each
+ * counted version can be followed by one such retirement, so a shelf holds twice the limits. */
+#define TYPE_RETIREMENT_BYTES 64u
+#define TYPE_KEPT_VERSIONS_MAX (2 * TYPE_VERSIONS_MAX)
+#define TYPE_KEPT_BYTES_MAX (2 * TYPE_BYTES_MAX + TYPE_VERSIONS_MAX * TYPE_RETIREMENT_BYTES)
 
 /* A branch number for versions that the holder of a root capability has registered. */
 #define TYPE_OF_OWNER UINT64_MAX
@@ -28,6 +33,7 @@ struct type_origin {
     struct key registrant;
     uint64_t branch; /* the number of the root's child whose share it takes up, or TYPE_OF_OWNER */
     uint64_t time_ms, height, seq;
+    struct joint_name member; /* of the capability that was used */
 };
 
 /* What an approver's vote rests on (seat.h). */
@@ -55,6 +61,8 @@ struct type_version {
     uint32_t policy_since;     /* the number of the version that last changed the approvers or k */
     uint32_t compatible_since; /* and of the last one that was incompatible, or a first one */
     bool is_last;              /* its type has left the shelf under it */
+    uint32_t n_seats;
+    struct key holders[DEFINITION_APPROVERS_MAX]; /* the keys that the seats belong to now */
     struct approver_seat seats[DEFINITION_APPROVERS_MAX];
     struct type_origin origin;
 };
@@ -86,8 +94,8 @@ struct type {
 struct type_shelf {
     uint32_t n_types, n_versions;
     uint32_t n_bytes;
-    struct type *types[TYPE_VERSIONS_MAX];            /* in the order of their prefixes */
-    struct type_version *versions[TYPE_VERSIONS_MAX]; /* oldest first */
+    struct type *types[TYPE_KEPT_VERSIONS_MAX];            /* in the order of their prefixes */
+    struct type_version *versions[TYPE_KEPT_VERSIONS_MAX]; /* oldest first */
 };
 
 struct type_pool {

@@ -5,10 +5,10 @@
 #include "services/consensus/authority/typed.h"
 #include "common/pure/base/utf8.h"
 
-CODEC_COVERS(struct type_version, 528);
+CODEC_COVERS(struct type_version, 1080);
 CODEC_COVERS(struct type, 1000);
-CODEC_COVERS(struct named_key, 176);
-CODEC_COVERS(struct typed, 112);
+CODEC_COVERS(struct named_key, 208);
+CODEC_COVERS(struct typed, 144);
 
 /* ---- versions ---- */
 
@@ -44,7 +44,8 @@ static void load_version(struct codec *codec, struct authority *authority, struc
                          may_follow(authority, plan),
                      "a definition does not fit its prefix"))
         (void)codec_expect(codec,
-                           definition_weight(plan->definition) <= TYPE_BYTES_MAX - shelf->n_bytes &&
+                           definition_weight(plan->definition) <=
+                                   TYPE_KEPT_BYTES_MAX - shelf->n_bytes &&
                                type_add(authority, plan) != NULL,
                            "it has more definitions than there is room for");
 }
@@ -58,6 +59,8 @@ static void seats_codec(struct codec *codec, const struct authority *authority,
         codec_u32(codec, &seat->slot);
         codec_u64(codec, &seat->number);
         codec_u64(codec, &seat->since);
+        if (authority->rules >= RULES_LASTING_SEATS)
+            codec_key(codec, &version->holders[i]);
         (void)codec_expect(codec, seat->slot < authority->capability_table.n_touched,
                            "an approver rests on no capability");
     }
@@ -93,6 +96,8 @@ static void version_codec(struct codec *codec, struct authority *authority, uint
     plan.prefix = name_codec(codec, plan.prefix, prefix_buffer, sizeof(prefix_buffer));
     bytes = name_codec(codec, bytes, buffer, sizeof(buffer));
     origin_codec(codec, &plan.origin);
+    if (authority->rules >= RULES_JOINT)
+        codec_string(codec, plan.origin.member.text, sizeof(plan.origin.member.text));
     if (authority->rules >= RULES_TEAMS)
         codec_bool(codec, &plan.is_breaking);
     if (codec_loads(codec) && codec_is_good(codec))
@@ -119,13 +124,17 @@ static void proposal_codec(struct codec *codec, struct type_proposal *proposal)
     codec_u64(codec, &proposal->seq);
 }
 
-static void key_names_codec(struct codec *codec, struct key_names *names)
+static void key_names_codec(struct codec *codec, struct key_names *names, uint64_t rules)
 {
     codec_count(codec, &names->n, KEY_NAMES_MAX);
     for (uint32_t i = 0; i < names->n && codec_is_good(codec); i++) {
         struct named_key *named = &names->all[i];
         codec_key(codec, &named->key);
         codec_key(codec, &named->named_by);
+        if (rules >= RULES_LASTING_SEATS)
+            codec_key(codec, &named->current);
+        else if (codec_loads(codec))
+            named->current = named->key;
         codec_u64(codec, &named->branch);
         codec_text(codec, named->name, &named->size, sizeof(named->name));
         (void)codec_expect(codec, utf8_is_valid(span_of(named->name, named->size)),
@@ -138,7 +147,7 @@ static void shelf_codec(struct codec *codec, struct authority *authority, uint32
     const struct type_shelf *shelf = &authority->types->shelves[space];
     uint32_t n_versions = shelf->n_versions;
 
-    codec_count(codec, &n_versions, TYPE_VERSIONS_MAX);
+    codec_count(codec, &n_versions, TYPE_KEPT_VERSIONS_MAX);
     for (uint32_t place = 0; place < n_versions && codec_is_good(codec); place++)
         version_codec(codec, authority, space, place);
     for (uint32_t i = 0; i < shelf->n_types && codec_is_good(codec); i++)
@@ -147,7 +156,7 @@ static void shelf_codec(struct codec *codec, struct authority *authority, uint32
         return;
     for (uint32_t i = 0; i < shelf->n_types && codec_is_good(codec); i++)
         proposal_codec(codec, &shelf->types[i]->proposal);
-    key_names_codec(codec, &authority->types->names[space]);
+    key_names_codec(codec, &authority->types->names[space], authority->rules);
 }
 
 /* ---- objects ---- */
@@ -180,6 +189,21 @@ static void votes_codec(struct codec *codec, struct typed *typed)
     typed->no = (uint16_t)no;
 }
 
+static void actor_ref_codec(struct codec *codec, const struct authority *authority,
+                            struct actor_ref *ref)
+{
+    if (codec_loads(codec))
+        *ref = (struct actor_ref){.is_set = false};
+    if (authority->rules >= RULES_LASTING_SEATS)
+        codec_bool(codec, &ref->is_set);
+    if (!ref->is_set)
+        return;
+    codec_u32(codec, &ref->slot);
+    codec_u64(codec, &ref->since_height);
+    (void)codec_expect(codec, ref->slot < authority->actor_table.n_touched,
+                       "an object refers to no actor");
+}
+
 static void typed_codec(struct codec *codec, struct authority *authority, uint32_t slot,
                         const struct type *type)
 {
@@ -194,6 +218,8 @@ static void typed_codec(struct codec *codec, struct authority *authority, uint32
     codec_u64(codec, &typed->lapses_ms);
     codec_key(codec, &typed->creator);
     codec_key(codec, &typed->requester);
+    actor_ref_codec(codec, authority, &typed->creator_actor);
+    actor_ref_codec(codec, authority, &typed->requester_actor);
     if (codec_loads(codec) && typed->version != NULL)
         typed->version->type->n_objects++;
     if (codec_expect(codec,

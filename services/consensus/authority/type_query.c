@@ -1,12 +1,21 @@
 #include "services/consensus/authority/type_query.h"
 
 #include "common/pure/base/must.h"
+#include "services/consensus/authority/login.h"
 #include "services/consensus/authority/type.h"
 #include "services/consensus/authority/seat.h"
 #include "services/consensus/authority/step_vote.h"
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/type_register.h"
 #include "common/pure/governance/rules.h"
+
+static bool has_had_groups(const struct type_version *version)
+{
+    for (; version != NULL && !version->is_last; version = version->older)
+        if (definition_approvers(version->definition).n_groups > 0)
+            return true;
+    return false;
+}
 
 static struct version_view view_of(const struct type_version *version)
 {
@@ -18,6 +27,7 @@ static struct version_view view_of(const struct type_version *version)
         .number = version->number,
         .is_newest = version == version->type->newest && !version->is_last,
         .is_retired = definition_is_retired(version->definition),
+        .has_had_groups = version == version->type->newest && has_had_groups(version),
         .place = version->place,
         .registrant = version->origin.registrant,
         .time_ms = version->origin.time_ms,
@@ -85,6 +95,12 @@ static struct approver_view approver_of(const struct authority *authority,
                                      seats_held(authority, version, 1u << i, SEATS_NOW) == 0,
                                  .since = seat->since};
 
+    if (authority_next_rules(authority) >= RULES_LASTING_SEATS) {
+        view.current = *actor_current_key(authority, &version->holders[i]);
+        const uint32_t actor = actor_find(authority, &view.current);
+        view.has_rotated = !key_eq(&view.current, &view.key) ||
+                           (actor != SLOT_NONE && authority->actors[actor].older != SLOT_NONE);
+    }
     if (!view.is_revoked && seat->kind >= SEAT_OF_CAPABILITY)
         view.capability = capability_id(authority, &authority->capabilities[seat->slot]);
     if (version == version->type->newest &&
@@ -150,6 +166,18 @@ void authority_claim_votes(const struct authority *authority, struct span space,
     list_voters(definition_approvers(definition), tally.no, &object->no);
 }
 
+bool authority_find_creator(const struct authority *authority, struct span space, struct span name,
+                            struct key *ret_key)
+{
+    const uint32_t at = authority_space(authority, space);
+    const uint32_t slot = at != SLOT_NONE ? object_find(authority, at, name) : SLOT_NONE;
+
+    if (slot == SLOT_NONE || !authority->objects.all[slot].is_typed)
+        return false;
+    *ret_key = *typed_current_creator(authority, typed_at(authority, slot));
+    return true;
+}
+
 bool authority_key_name_at(const struct authority *authority, struct span space, uint32_t i,
                            struct key_name_view *ret_name)
 {
@@ -158,7 +186,19 @@ bool authority_key_name_at(const struct authority *authority, struct span space,
     if (at == SLOT_NONE || i >= authority->types->names[at].n)
         return false;
     const struct named_key *named = &authority->types->names[at].all[i];
-    *ret_name =
-        (struct key_name_view){named->key, named->named_by, span_of(named->name, named->size)};
+    *ret_name = (struct key_name_view){named->key, named->named_by,
+                                       span_of(named->name, named->size), named->current};
     return true;
+}
+
+bool authority_login_name(const struct authority *authority, struct span space,
+                          const struct key *key, struct key_name_view *ret_name)
+{
+    const uint32_t at = authority_space(authority, space);
+    const struct capability *login = at != SLOT_NONE ? login_find(authority, at, key) : NULL;
+
+    if (login != NULL)
+        *ret_name = (struct key_name_view){*key, login->granter,
+                                           capability_login_name(authority, login), *key};
+    return login != NULL;
 }

@@ -18,6 +18,7 @@ struct version_view {
     uint32_t number; /* in its type, from 1 */
     bool is_newest;  /* and it governs its prefix */
     bool is_retired;
+    bool has_had_groups; /* it is the newest, and its objects may have votes of groups */
     uint32_t place;
     struct key registrant;
     uint64_t time_ms, height, seq;
@@ -51,6 +52,8 @@ bool authority_explain(const struct authority *authority, struct span space, str
 
 struct approver_view {
     struct key key;
+    struct key current; /* the key that votes for it now; zero before rules 5 */
+    bool has_rotated;   /* `current` has replaced a key */
     bool is_revoked;
     uint64_t since;         /* a yes on an object with a lower revision does not count */
     struct span capability; /* the id of the one that its vote rests on; empty: none */
@@ -78,13 +81,21 @@ bool authority_standing(const struct authority *authority, struct span space, ui
 void authority_claim_votes(const struct authority *authority, struct span space,
                            struct claim_object *object);
 
+/* The key that now acts for the creator of a typed object. False: there is no such object. */
+bool authority_find_creator(const struct authority *authority, struct span space, struct span name,
+                            struct key *ret_key);
+
 struct key_name_view {
     struct key key, named_by;
     struct span name;
+    struct key current; /* what has become of `key` by its own rotations */
 };
 
 /* False: the namespace has no more than `i` names. */
 bool authority_key_name_at(const struct authority *authority, struct span space, uint32_t i,
                            struct key_name_view *ret_name);
+/* False: the key has no login, or an ended one that has been overwritten. */
+bool authority_login_name(const struct authority *authority, struct span space,
+                          const struct key *key, struct key_name_view *ret_name);
 
 #endif

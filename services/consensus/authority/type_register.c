@@ -1,6 +1,7 @@
 #include "services/consensus/authority/type_register.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/payer.h"
@@ -9,6 +10,8 @@
 #include "services/consensus/authority/type.h"
 #include "services/consensus/authority/validator.h"
 #include "services/consensus/authority/seat.h"
+#include "services/consensus/authority/member.h"
+#include "services/consensus/authority/root_acts.h"
 
 #define TYPE_TAG "apm2/type/1"
 #define CONSENT_TAG "apm2/type-consent/1"
@@ -86,7 +89,7 @@ enum outcome schema_approve(const struct act *act)
 
     if (type == NULL || !hash_eq(&asked->replaces, &type->newest->digest))
         return OUTCOME_SCHEMA_CHANGED;
-    const struct voter voter = voter_of(act, type->newest->definition);
+    const struct voter voter = voter_of(act, type->newest);
     const enum outcome standing = voter_judge(act, type, voter);
     if (standing != OUTCOME_APPLIED)
         return standing;
@@ -102,9 +105,12 @@ enum outcome schema_approve(const struct act *act)
 static bool is_approved(const struct act *act, const struct type *type, const struct hash *digest)
 {
     const struct definition *present = type->newest->definition;
-    uint32_t others = schema_consents(act->authority, type, digest) & ~voter_of(act, present).own;
+    uint32_t others =
+        schema_consents(act->authority, type, digest) & ~voter_of(act, type->newest).own;
 
-    return (uint32_t)__builtin_popcount(others) >= definition_approvers(present).need;
+    /* T0 needs no consent, so it can rescue a policy that has lost too many approvers. */
+    return act_is_of_t0(act) ||
+           definition_count_groups(present, others) >= definition_approvers(present).need;
 }
 
 /* ---- what the bytes decide ---- */
@@ -122,6 +128,14 @@ static struct registration basic(const struct payload_SchemaRegistered *asked)
         true};
 }
 
+static bool is_compatible(const struct authority *authority, const struct definition *older,
+                          const struct definition *newer, struct schema_fault *ret_fault)
+{
+    return authority_next_rules(authority) >= RULES_UNTAGGED_UNIONS
+               ? definition_is_compatible(older, newer, ret_fault)
+               : definition_is_compatible_in_rules_4(older, newer, ret_fault);
+}
+
 /* Fills in the plan's definition, and whether that breaks the version that the event replaces. */
 static enum outcome judge_content(const struct authority *authority,
                                   const struct registration *registration, struct type_plan *plan,
@@ -133,6 +147,12 @@ static enum outcome judge_content(const struct authority *authority,
         asked->definition, &authority->types->room, ret_fault);
     if (plan->definition == NULL)
         return OUTCOME_SCHEMA_INVALID;
+    if (definition_approvers(plan->definition).n_groups > 0 &&
+        authority_next_rules(authority) < RULES_APPROVER_GROUPS) {
+        (void)schema_fail(ret_fault, SCHEMA_FLAW_KEYWORD, "need version 5 of the rules");
+        (void)schema_fault_in(ret_fault, "approvers.groups");
+        return OUTCOME_SCHEMA_INVALID;
+    }
     const struct type *type = type_find_overlap(authority, plan->space, asked->resource);
     if (type != NULL && type->prefix_size != asked->resource.size) {
         (void)schema_fail(ret_fault, SCHEMA_FLAW_NAME, "overlaps the prefix \"%.*s\"",
@@ -141,8 +161,8 @@ static enum outcome judge_content(const struct authority *authority,
     }
     const struct type_version *replaced =
         type != NULL ? type_find_version(type, &asked->replaces) : NULL;
-    plan->is_breaking = replaced != NULL && !definition_is_compatible(replaced->definition,
-                                                                      plan->definition, ret_fault);
+    plan->is_breaking = replaced != NULL && !is_compatible(authority, replaced->definition,
+                                                           plan->definition, ret_fault);
     return plan->is_breaking && asked->breaking == 0 ? OUTCOME_SCHEMA_INCOMPATIBLE
                                                      : OUTCOME_APPLIED;
 }
@@ -168,7 +188,7 @@ static bool may_register(const struct authority *authority, uint32_t slot, const
     return capability_covers(authority, slot, need);
 }
 
-static uint64_t find_branch(const struct act *act, struct span prefix)
+static struct type_origin origin_of(const struct act *act, struct span prefix)
 {
     const struct capability *all = act->authority->capabilities;
     const struct capability_need need = {
@@ -179,25 +199,46 @@ static uint64_t find_branch(const struct act *act, struct span prefix)
         .time_ms = act->time_ms,
     };
     uint32_t first = actor_first(act->authority, act->actor, act->space);
-    const struct capability *payer = &all[payer_choose(act->authority, first, may_register, &need)];
+    const uint32_t payer = payer_choose(act->authority, first, may_register, &need);
 
-    return payer->parent == SLOT_NONE ? TYPE_OF_OWNER : all[payer->branch].number;
+    return (struct type_origin){
+        .registrant = act->authority->actors[act->actor].key,
+        .branch = all[payer].parent == SLOT_NONE ? TYPE_OF_OWNER : all[all[payer].branch].number,
+        .time_ms = act->time_ms,
+        .height = act->authority->validators->height + 1,
+        .seq = act->number,
+        .member = member_of_capability(act->authority, payer),
+    };
 }
 
-static bool has_room(const struct type_shelf *shelf, uint64_t branch, size_t size)
+/* Does `next` take none of the namespace's room? `older` is the version before it, or NULL. */
+static bool is_free(const struct authority *authority, const struct type_version *older,
+                    const struct definition *next)
 {
-    size_t n_versions = 1, n_bytes = size;
+    return authority_next_rules(authority) >= RULES_FREE_RETIREMENT && older != NULL &&
+           definition_is_retired(next) && !definition_is_retired(older->definition) &&
+           definition_weight(next) <= definition_weight(older->definition) + TYPE_RETIREMENT_BYTES;
+}
 
-    if (shelf->n_versions == TYPE_VERSIONS_MAX || size > TYPE_BYTES_MAX - shelf->n_bytes)
-        return false;
+/* A delegate has to leave as much room free as it uses, so its own versions count twice. */
+static bool has_room(const struct authority *authority, const struct type_plan *plan)
+{
+    const struct type_shelf *shelf = &authority->types->shelves[plan->space];
+    const struct type *type = find_exactly(authority, plan->space, plan->prefix);
+    const size_t own_factor = plan->origin.branch == TYPE_OF_OWNER ? 1 : 2;
+    size_t n_versions = own_factor, n_bytes = own_factor * definition_weight(plan->definition);
+
+    if (type != NULL && is_free(authority, type->newest, plan->definition))
+        return true;
     for (uint32_t i = 0; i < shelf->n_versions; i++) {
-        if (shelf->versions[i]->origin.branch != branch)
+        const struct type_version *version = shelf->versions[i];
+        const size_t factor = version->origin.branch == plan->origin.branch ? own_factor : 1;
+        if (is_free(authority, version->older, version->definition))
             continue;
-        n_versions++;
-        n_bytes += definition_weight(shelf->versions[i]->definition);
+        n_versions += factor;
+        n_bytes += factor * definition_weight(version->definition);
     }
-    return branch == TYPE_OF_OWNER || (n_versions < TYPE_VERSIONS_MAX - shelf->n_versions &&
-                                       n_bytes <= TYPE_BYTES_MAX - shelf->n_bytes - size);
+    return n_versions <= TYPE_VERSIONS_MAX && n_bytes <= TYPE_BYTES_MAX;
 }
 
 /* May the version follow what the prefix has now? `type` may be NULL. */
@@ -211,6 +252,8 @@ static enum outcome judge_turn(const struct act *act, const struct type *type,
         return object_exists_below(act->authority, act->space, asked->resource)
                    ? OUTCOME_SCHEMA_PREFIX_IN_USE
                    : OUTCOME_APPLIED;
+    if (!member_may_govern(act, type))
+        return OUTCOME_SCHEMA_NOT_OWNER;
     if (!hash_eq(&asked->replaces, &type->newest->digest))
         return OUTCOME_SCHEMA_CHANGED;
     if (plan->is_breaking && type->n_objects > 0 &&
@@ -237,11 +280,8 @@ static enum outcome add_version(const struct act *act, struct type_plan *plan)
 {
     struct authority *authority = act->authority;
 
-    plan->origin =
-        (struct type_origin){authority->actors[act->actor].key, find_branch(act, plan->prefix),
-                             act->time_ms, authority->validators->height + 1, act->number};
-    if (!has_room(&authority->types->shelves[act->space], plan->origin.branch,
-                  definition_weight(plan->definition)))
+    plan->origin = origin_of(act, plan->prefix);
+    if (!has_room(authority, plan))
         return OUTCOME_SCHEMA_FULL;
     struct type_version *version = type_add(authority, plan);
     MUST(version != NULL);

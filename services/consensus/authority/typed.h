@@ -9,6 +9,7 @@
 #define APM2_AUTHORITY_TYPED_H
 
 #include "common/pure/object/object_fact.h"
+#include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/type.h"
 
 struct typed {
@@ -21,6 +22,7 @@ struct typed {
     uint64_t lapses_ms; /* 0: not by time */
     struct key creator;
     struct key requester; /* took the last step that gave it a state or a value */
+    struct actor_ref creator_actor, requester_actor;
 };
 
 _Static_assert(DEFINITION_APPROVERS_MAX <= 16, "a bit for each approver");
@@ -33,6 +35,13 @@ static inline struct typed *typed_at(const struct authority *authority, uint32_t
 static inline const struct definition *typed_definition(const struct typed *typed)
 {
     return typed->version->type->newest->definition;
+}
+
+/* The key that now acts for the object's creator. */
+static inline const struct key *typed_current_creator(const struct authority *authority,
+                                                      const struct typed *typed)
+{
+    return actor_ref_key(authority, typed->creator_actor, &typed->creator);
 }
 
 /* As the newest version numbers it. */

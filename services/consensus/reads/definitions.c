@@ -1,4 +1,5 @@
 /* The registered versions of types and the names of keys, as executed here. */
+#include "common/pure/event/login.h"
 #include "services/consensus/reads/reads.h"
 
 #include <stdlib.h>
@@ -40,6 +41,10 @@ static json_t *approver_json(const struct approver_view *approver)
     json_t *json = json_pack("{s:o,s:b,s:I}", "key", key_json(&approver->key), "revoked",
                              approver->is_revoked, "since", (json_int_t)approver->since);
 
+    if (!key_is_zero(&approver->current))
+        json_object_set_new(json, "current_key", key_json(&approver->current));
+    if (approver->has_rotated)
+        json_object_set_new(json, "rotated", json_true());
     if (approver->capability.size > 0)
         json_object_set_new(
             json, "capability",
@@ -67,12 +72,15 @@ static json_t *standing_json(const struct standing_view *standing)
                      (json_int_t)standing->votes_since, "proposal", proposal);
 }
 
-static json_t *list_all(const struct authority *authority, struct span space)
+/* To list policies or requests, a client of 0.3.0 reads each newest definition, and gives up at one
+ * with groups. It skips the type if no version is marked as the newest. */
+static json_t *list_all(const struct authority *authority, struct span space, bool knows_groups)
 {
     json_t *list = json_array();
 
     for (uint32_t i = 0, n = authority_count_versions(authority, space); i < n; i++) {
-        const struct version_view version = authority_version_at(authority, space, i);
+        struct version_view version = authority_version_at(authority, space, i);
+        version.is_newest &= knows_groups || !version.has_had_groups;
         json_array_append_new(list, version_json(&version));
     }
     return list;
@@ -124,7 +132,7 @@ enum apm_err query_definitions(const struct reads *reads, struct query_args *arg
     choice.name = log_text(name);
     json_t *list = has_name || has_digest
                        ? list_one(authority, &choice, query_flag(args, "standing"))
-                       : list_all(authority, choice.space);
+                       : list_all(authority, choice.space, query_flag(args, "groups"));
     return answer(reads, args, json_pack("{s:o}", "definitions", list), ret_body);
 }
 
@@ -151,24 +159,66 @@ enum apm_err query_definition_summary(const struct reads *reads, struct query_ar
                   ret_body);
 }
 
+enum apm_err query_creator(const struct reads *reads, struct query_args *args, struct buf *ret_body)
+{
+    char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL, name[EVENT_RESOURCE_MAX + 1];
+    struct key key;
+
+    (void)query_text(args, "namespace", space);
+    if (!query_resource(args, name)) {
+        admin_error_body(ret_body, "resource: must be the name of a typed object", NULL);
+        return APM_ERR_BAD_INPUT;
+    }
+    const bool is_found = authority_find_creator(replica_authority(reads->replica), log_text(space),
+                                                 log_text(name), &key);
+    return answer(reads, args, json_pack("{s:o?}", "creator", is_found ? key_json(&key) : NULL),
+                  ret_body);
+}
+
+static json_t *name_json(const struct key_name_view *named)
+{
+    return json_pack("{s:o,s:s%,s:o,s:o*}", "key", key_json(&named->key), "name", named->name.data,
+                     named->name.size, "named_by", key_json(&named->named_by), "current_key",
+                     key_eq(&named->current, &named->key) ? NULL : key_json(&named->current));
+}
+
+static void add_login_name(const struct reads *reads, const char *space, const json_t *hex,
+                           json_t *list)
+{
+    struct key_name_view named;
+    struct key key;
+
+    if (json_string_length(hex) == 2 * sizeof(key.b) &&
+        hex_decode(json_string_value(hex), sizeof(key.b), key.b) &&
+        authority_login_name(replica_authority(reads->replica), log_text(space), &key, &named))
+        json_array_insert_new(list, 0, name_json(&named));
+}
+
+/* Logins are too many for the whole list. They are found by "key", or by the array "logins". */
 enum apm_err query_key_names(const struct reads *reads, struct query_args *args,
                              struct buf *ret_body)
 {
     char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL;
     struct key_name_view named;
-    struct hash wanted = {{0}};
+    struct key wanted = {{0}};
 
     (void)query_text(args, "namespace", space);
-    (void)query_hash(args, "key", &wanted);
+    (void)query_key(args, "key", &wanted);
     if (objects_check_space(reads, space, ret_body) != APM_OK)
         return APM_ERR_NOT_FOUND;
-    const bool wants_all = !query_has(args, "key");
+    const json_t *logins = json_object_get(query_json(args), "logins");
+    const bool wants_all = !query_has(args, "key") && logins == NULL;
     json_t *list = json_array();
     for (uint32_t i = 0;
-         authority_key_name_at(replica_authority(reads->replica), log_text(space), i, &named); i++)
-        if (wants_all || span_eq(hash_span(&wanted), span_of(named.key.b, sizeof(named.key.b))))
-            json_array_append_new(list, json_pack("{s:o,s:s%,s:o}", "key", key_json(&named.key),
-                                                  "name", named.name.data, named.name.size,
-                                                  "named_by", key_json(&named.named_by)));
+         authority_key_name_at(replica_authority(reads->replica), log_text(space), i, &named);
+         i++) {
+        if (!wants_all && key_eq(&wanted, &named.key)) /* its own name, before inherited ones */
+            json_array_insert_new(list, 0, name_json(&named));
+        else if (wants_all || key_eq(&wanted, &named.current))
+            json_array_append_new(list, name_json(&named));
+    }
+    add_login_name(reads, space, json_object_get(query_json(args), "key"), list);
+    for (size_t i = 0; i < json_array_size(logins) && i < LOGIN_LOOKUPS_MAX; i++)
+        add_login_name(reads, space, json_array_get(logins, i), list);
     return answer(reads, args, json_pack("{s:o}", "key_names", list), ret_body);
 }

@@ -309,7 +309,7 @@ END_TEST
 START_TEST(options_fill_in_approvers)
 {
     struct key keys[] = {{{1}}, {{2}}, {{3}}};
-    struct definition_options options = {keys, 3, 2, 5000};
+    struct definition_options options = {keys, 3, 2, .expires_ms = 5000};
     struct definition *definition = NULL;
 
     ck_assert_int_eq(definition_load("adjudication", &options, &definition, &detail), APM_OK);
@@ -325,13 +325,14 @@ START_TEST(options_fill_in_approvers)
         const char *source;
         struct definition_options options;
         const char *told;
-    } refused[] = {{"adjudication", {0}, "--approver KEY"},
-                   {"adjudication", {keys, 3, 0, 0}, "--need K"},
-                   {"adjudication", {keys, 2, 3, 0}, "need: must be an integer from 1 to 2"},
-                   {"tool", {(struct key[]){{{1}}, {{1}}}, 2, 1, 0}, "keys[1]: is listed twice"},
-                   {"tool", {(struct key[]){{{0}}}, 1, 1, 0}, "keys[0]: must be a public key"},
-                   {"work", {.expires_ms = 1}, "no request that could expire"},
-                   {"wrok", {0}, "not a shipped definition (adjudication, "}};
+    } refused[] = {
+        {"adjudication", {0}, "--approver KEY"},
+        {"adjudication", {keys, 3, 0, .expires_ms = 0}, "--need K"},
+        {"adjudication", {keys, 2, 3, .expires_ms = 0}, "need: must be an integer from 1 to 2"},
+        {"tool", {(struct key[]){{{1}}, {{1}}}, 2, 1, .expires_ms = 0}, "keys[1]: is listed twice"},
+        {"tool", {(struct key[]){{{0}}}, 1, 1, .expires_ms = 0}, "keys[0]: must be a public key"},
+        {"work", {.expires_ms = 1}, "no request that could expire"},
+        {"wrok", {0}, "not a shipped definition (adjudication, "}};
     for (size_t i = 0; i < N_ELEMENTS(refused); i++) {
         ck_assert(definition_load(refused[i].source, &refused[i].options, &definition, &detail) !=
                   APM_OK);
@@ -349,7 +350,7 @@ START_TEST(each_reserved_name_is_a_step_of_one_shipped_definition)
         const char *name = shipped_definitions[i].name;
         struct definition *definition = NULL;
         if (definition_load(name, NULL, &definition, NULL) != APM_OK)
-            ck_assert_int_eq(definition_load(name, &(struct definition_options){keys, 1, 1, 0},
+            ck_assert_int_eq(definition_load(name, &(struct definition_options){keys, 1, .need = 1},
                                              &definition, &detail),
                              APM_OK);
         for (uint32_t step = 0; step < definition_n_steps(definition); step++)

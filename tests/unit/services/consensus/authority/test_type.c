@@ -301,6 +301,61 @@ START_TEST(the_bytes_of_definitions_are_limited_too)
 }
 END_TEST
 
+#define LOG_WITH(members, payload)                                                                 \
+    "{" members "'type':'t','steps':{'t.Put':{'to':'none','payload':{" payload "}}}}"
+
+static uint32_t retire_all(struct world *world, unsigned int actor, uint32_t n)
+{
+    uint32_t n_retired = 0;
+
+    for (uint32_t i = 0; i < n; i++) {
+        char prefix[32];
+        (void)snprintf(prefix, sizeof(prefix), "t/%u/%u/", actor, i);
+        add_definition(world, actor, prefix, LOG_WITH("'retired':true,", ""),
+                       (struct payload_SchemaDefined){.breaking = 0});
+        n_retired += apply_judged(world) == OUTCOME_APPLIED;
+    }
+    return n_retired;
+}
+
+START_TEST(from_rules_5_on_a_retirement_takes_no_room)
+{
+    struct world *world = world_new();
+
+    world->rules = (uint64_t)_i;
+    EXPECT(grant_below(world, 2, "schema/register", "t/"), APPLIED);
+    ck_assert_uint_eq(fill(world, 2, canonical(LOG_WITH("", ""))), 128);
+    ck_assert_uint_eq(retire_all(world, 2, 128), _i == 5 ? 128 : 0);
+    ck_assert_uint_eq(fill(world, 0, canonical(LOG_WITH("", ""))), 128);
+    EXPECT(
+        DEFINE(world, "t/0/0/",
+               LOG_WITH("'retired':true,",
+                        "'title':'A retirement that adds this much is a version like any other.'"),
+               .breaking = 0),
+        SCHEMA_FULL);
+    ck_assert_uint_eq(retire_all(world, 0, 128), _i == 5 ? 128 : 0);
+    ck_assert_uint_eq(retire_all(world, 0, 1), 0);
+    EXPECT(do_register(world, 0, "u/", LOG_WITH("", "")), SCHEMA_FULL);
+}
+END_TEST
+
+#define UNION_WITH(field)                                                                          \
+    LOG_WITH("", "'oneOf':[{'properties':{" field "'a':{}},'additionalProperties':false},"         \
+                 "{'properties':{'b':{}},'additionalProperties':false}]")
+
+START_TEST(from_rules_5_on_a_union_without_a_tag_can_grow)
+{
+    struct world *world = world_new();
+
+    world->rules = (uint64_t)_i;
+    (void)world_apply(world);
+    EXPECT(DEFINE(world, "u/", UNION_WITH(""), .breaking = 0), APPLIED);
+    EXPECT(DEFINE(world, "u/", UNION_WITH("'b':{},"), .breaking = 0), SCHEMA_INCOMPATIBLE);
+    ck_assert_int_eq(DEFINE(world, "u/", UNION_WITH("'c':{},"), .breaking = 0),
+                     _i == 5 ? OUTCOME_APPLIED : OUTCOME_SCHEMA_INCOMPATIBLE);
+}
+END_TEST
+
 START_TEST(older_rules_know_no_types)
 {
     static const char *const names[] = {"shop.Placed", "WorkOpened", "ToolDecided", "ObjectLapsed"};
@@ -340,6 +395,8 @@ UNIT_MAIN("type", NULL, worlds_end, {
     tcase_add_test(tc, the_right_to_register_goes_by_prefix);
     tcase_add_test(tc, delegates_leave_versions_for_the_owner);
     tcase_add_test(tc, the_bytes_of_definitions_are_limited_too);
+    tcase_add_loop_test(tc, from_rules_5_on_a_retirement_takes_no_room, 4, 6);
+    tcase_add_loop_test(tc, from_rules_5_on_a_union_without_a_tag_can_grow, 4, 6);
     tcase_add_loop_test(tc, older_rules_know_no_types, 1, 3);
     tcase_add_test(tc, each_version_stands_in_the_root);
 })
