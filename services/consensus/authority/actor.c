@@ -4,6 +4,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/undo_log.h"
+#include "services/consensus/authority/validator.h"
 
 #define ACTOR_TAG "apm2/actor/1"
 
@@ -26,6 +27,36 @@ uint32_t actor_find_newest(const struct authority *authority, const struct key *
     while (slot != SLOT_NONE && actor_is_rotated(authority, slot))
         slot = authority->actors[slot].successor;
     return slot;
+}
+
+const struct key *actor_current_key(const struct authority *authority, const struct key *key)
+{
+    const uint32_t slot = actor_find_newest(authority, key);
+
+    return slot != SLOT_NONE ? &authority->actors[slot].key : key;
+}
+
+struct actor_ref actor_ref_of(const struct authority *authority, uint32_t slot)
+{
+    if (authority->rules < RULES_LASTING_SEATS)
+        return (struct actor_ref){.is_set = false};
+    if (!key_is_zero(&authority->actors[slot].origin))
+        slot = actor_find(authority, &authority->actors[slot].origin);
+    if (slot == SLOT_NONE) /* only a damaged saved state lacks an origin */
+        return (struct actor_ref){.is_set = false};
+    return (struct actor_ref){true, slot, authority->actors[slot].since_height};
+}
+
+/* Slots are freed only at the end of a block, so no two keys take one at the same height. */
+const struct key *actor_ref_key(const struct authority *authority, struct actor_ref ref,
+                                const struct key *key)
+{
+    if (!ref.is_set || !table_is_used(&authority->actor_table, ref.slot) ||
+        authority->actors[ref.slot].since_height != ref.since_height)
+        return actor_current_key(authority, key);
+    while (actor_is_rotated(authority, ref.slot))
+        ref.slot = authority->actors[ref.slot].successor;
+    return &authority->actors[ref.slot].key;
 }
 
 static void mark(struct authority *authority, uint32_t slot)
@@ -51,8 +82,13 @@ uint32_t actor_add(struct authority *authority, const struct key *key)
         return SLOT_NONE;
     undo_note_new(authority, ROWS_ACTORS, slot);
     struct actor *actor = &authority->actors[slot];
-    *actor = (struct actor){
-        .key = *key, .older = SLOT_NONE, .successor = SLOT_NONE, .first_list = SLOT_NONE};
+    *actor = (struct actor){.key = *key,
+                            .older = SLOT_NONE,
+                            .successor = SLOT_NONE,
+                            .first_list = SLOT_NONE,
+                            .is_unused = authority->rules >= RULES_JOINT};
+    if (authority->rules >= RULES_LASTING_SEATS)
+        actor->since_height = authority->validators->height + 1;
     authority->n_actors++;
     mark(authority, slot);
     return slot;
@@ -118,6 +154,7 @@ void actor_succeed(struct authority *authority, uint32_t from, uint32_t to, uint
     actor->successor = to;
     actor->rotated_at_ms = time_ms;
     authority->actors[to].older = from;
+    authority->actors[to].is_unused = false;
     if (authority->rules >= RULES_ORIGINS)
         authority->actors[to].origin = *actor_origin(authority, from);
     authority->n_actors--;
@@ -151,26 +188,41 @@ static void put(struct authority *authority, uint32_t slot)
     authority_put(authority, &authority->actor_table.keys[slot], &writer);
 }
 
-/* The key and all that it replaced. */
-static void forget(struct authority *authority, uint32_t slot)
+/* Forgets the key and all that it replaced, except `kept`. Returns the slot of that key, or
+ * SLOT_NONE if it is not among them. */
+static uint32_t forget(struct authority *authority, uint32_t slot, const struct key *kept)
 {
-    while (slot != SLOT_NONE) {
-        uint32_t older = authority->actors[slot].older;
+    uint32_t found = SLOT_NONE;
+
+    for (uint32_t older; slot != SLOT_NONE; slot = older) {
+        older = authority->actors[slot].older;
         undo_note_row(authority, ROWS_ACTORS, slot);
+        if (kept != NULL && key_eq(kept, &authority->actors[slot].key)) {
+            found = slot;
+            continue;
+        }
         authority_remove(authority, &authority->actor_table.keys[slot]);
         table_remove(&authority->actor_table, slot);
-        slot = older;
     }
+    return found;
 }
 
+/* The origin stays, and its successor is then the oldest of the other keys that stay. */
 static void forget_oldest_keys(struct authority *authority, uint32_t slot)
 {
+    const struct key *origin = actor_origin(authority, slot);
+    struct actor *all = authority->actors;
+
     for (uint32_t n = 0; n < FORMER_KEYS_MAX && slot != SLOT_NONE; n++)
-        slot = authority->actors[slot].older;
+        slot = all[slot].older;
     if (slot == SLOT_NONE)
         return;
-    forget(authority, authority->actors[slot].older);
-    authority->actors[slot].older = SLOT_NONE;
+    const uint32_t kept = all[slot].older = forget(authority, all[slot].older, origin);
+    if (kept == SLOT_NONE)
+        return;
+    all[kept].older = SLOT_NONE;
+    all[kept].successor = slot;
+    put(authority, kept);
 }
 
 void actor_flush(struct authority *authority)
@@ -183,7 +235,7 @@ void actor_flush(struct authority *authority)
         if (!table_is_used(&authority->actor_table, slot))
             continue; /* a former key, forgotten just now */
         if (actor->successor == SLOT_NONE && actor->n_capabilities == 0) {
-            forget(authority, slot);
+            (void)forget(authority, slot, NULL);
             authority->n_actors--;
             continue;
         }

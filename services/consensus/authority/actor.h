@@ -2,21 +2,24 @@
  * actor - the keys that may sign bundles.
  *
  * Pure. An actor comes with its first capability and goes with its last, at the end of the block.
- * Its latest former keys are remembered as long as it is here. They have room of their own, so
- * that a key can be replaced however many actors there are.
+ * Its latest former keys are remembered as long as it is here, and so is its origin. They have room
+ * of their own, so that a key can be replaced however many actors there are.
  */
 #ifndef APM2_AUTHORITY_ACTOR_H
 #define APM2_AUTHORITY_ACTOR_H
 
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/state.h"
 
 #define FORMER_KEYS_MAX 7u
 
-static inline uint32_t actor_slots(uint32_t actors_max)
+static inline uint32_t actor_slots(uint32_t actors_max, uint64_t rules)
 {
+    const uint32_t keys_each = 1 + FORMER_KEYS_MAX + (rules >= RULES_ORIGINS);
+
     /* Former keys beyond the limit go at the end of the block, which has room for fewer rotations
      * than for bundles. */
-    return (1 + FORMER_KEYS_MAX) * actors_max + BLOCK_BUNDLES_MAX;
+    return keys_each * actors_max + BLOCK_BUNDLES_MAX;
 }
 
 /* Its key in the table. */
@@ -55,6 +58,24 @@ static inline const struct key *actor_origin(const struct authority *authority, 
 
     return key_is_zero(&actor->origin) ? &actor->key : &actor->origin;
 }
+
+/* Refers to an actor through any number of its own rotations, by the slot of its origin. The key
+ * that it once used would not do: that may be forgotten, and then become another actor. */
+struct actor_ref {
+    bool is_set;
+    uint32_t slot;
+    uint64_t since_height; /* tells whether the slot still holds that origin */
+};
+
+/* It is not set under older rules. */
+struct actor_ref actor_ref_of(const struct authority *authority, uint32_t slot);
+/* The key that now acts for the actor. If the reference is not set, or the actor has lost all its
+ * capabilities since, this is actor_current_key of `key`, which the actor had at that time. */
+const struct key *actor_ref_key(const struct authority *authority, struct actor_ref ref,
+                                const struct key *key);
+/* The newest successor of a key that is remembered, and otherwise the key itself. */
+const struct key *actor_current_key(const struct authority *authority, const struct key *key);
+
 /* The actor holds one capability more, or one less. */
 void actor_count(struct authority *authority, uint32_t slot, int change);
 /* Puts every changed actor, and forgets those that hold nothing. */

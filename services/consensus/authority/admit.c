@@ -5,6 +5,7 @@
 #include "common/pure/wire/wire_quick.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/login.h"
 #include "services/consensus/authority/step_admit.h"
 #include "services/consensus/authority/type_query.h"
 #include "services/consensus/authority/type_register.h"
@@ -12,6 +13,7 @@
 #include "common/pure/event/refusal.h"
 #include "services/consensus/authority/observations.h"
 #include "common/pure/event/cost.h"
+#include "services/consensus/authority/root_acts.h"
 
 /* Every node checks every approval, and anybody can make keys. A few are tolerated: their keys may
  * have been replaced while the others were collected. */
@@ -48,13 +50,7 @@ enum outcome admit_bundle(const struct authority *authority, const struct wire_b
 
 bool admit_makes_space(const struct bundle_view *bundle)
 {
-    size_t cursor = 0;
-    struct span bytes;
-    struct wire_event event;
-
-    return bundle->events.n == 1 && blobs_next(&bundle->events, &cursor, &bytes) &&
-           wire_decode_as(WIRE_event, bytes, &event) == WIRE_OK &&
-           event_type_of(event.type) == EVENT_NamespaceCreated;
+    return bundle->events.n == 1 && bundle_first_type(bundle) == EVENT_NamespaceCreated;
 }
 
 static struct admit_fault fault(enum outcome code, const char *field, const char *reason)
@@ -95,7 +91,7 @@ static bool has_good_rights(const struct admit_event *event)
         return rights_are_valid(&event->payload.CapabilityGranted.rights);
     if (event->type == EVENT_CapabilityDelegated)
         return rights_are_valid(&event->payload.CapabilityDelegated.rights);
-    return true;
+    return event->type != EVENT_KeyEnrolled || rights_are_valid(&event->payload.KeyEnrolled.rights);
 }
 
 /* An approval is stray if its key is neither in T0 nor a validator's. The new keys of a
@@ -182,7 +178,7 @@ bool admit_needs_right(const struct admit_event *event)
 {
     if (event_changes_set(event->type) || event->type == EVENT_ValidatorAdded ||
         event->type == EVENT_SchemaApproved || event->type == EVENT_KeyNamed ||
-        event->type == EVENT_ObservationsAnchored)
+        event->type == EVENT_ObservationsAnchored || event->type == EVENT_RootActsApproved)
         return false;
     return event->type != EVENT_KeyRotated || !key_is_zero(&event->payload.KeyRotated.old_key);
 }
@@ -191,11 +187,18 @@ bool admit_may_act(const struct act *act, const struct admit_event *event)
 {
     if (act->actor == SLOT_NONE)
         return admit_needs_no_actor(event->type);
+    if (event->type == EVENT_MemberAssigned)
+        return act_is_of_t0(act);
+    if (event->type == EVENT_CapabilityRevoked &&
+        login_is_own(act, event->payload.CapabilityRevoked.capability_id))
+        return true;
 
+    const bool delegates =
+        event->type == EVENT_KeyEnrolled && event->payload.KeyEnrolled.from.size > 0;
     const struct capability_need need = {
         .actor = act->actor,
         .space = act->space,
-        .type = event->type,
+        .type = delegates ? EVENT_CapabilityDelegated : event->type,
         .resource = admit_resource(event),
         .time_ms = act->time_ms,
     };
@@ -226,6 +229,7 @@ enum outcome authority_judge(const struct authority *authority, const struct wir
 struct visit {
     uint32_t actor, space;
     size_t n_checked; /* bytes of steps and definitions */
+    bool follows_approval;
 };
 
 /* Without the right, the outcome is NO_RIGHT whatever the definition is. */
@@ -259,6 +263,12 @@ static struct admit_fault admit_at_door(const struct authority *authority, struc
     UNCLEARED struct admit_event event;
     struct admit_fault found = admit_event(authority, bytes, &event);
 
+    /* The state decides nothing about a root's act here: one refusal would stop all the others. */
+    if (visit->follows_approval)
+        return found.code != OUTCOME_APPLIED || root_acts_allow(event.type)
+                   ? found
+                   : fault(OUTCOME_NO_RIGHT, "", "a joint root cannot send this type");
+    visit->follows_approval = event.type == EVENT_RootActsApproved;
     if (event.is_step && !has_time_for(visit, bytes, event.record.payload)) {
         found = fault(OUTCOME_APPLIED, "", "");
     } else if (event.is_step) {

@@ -2,10 +2,12 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/limit.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/validator.h"
 #include "services/consensus/authority/seat.h"
 #include "common/pure/governance/rules.h"
+#include "services/consensus/authority/member.h"
 
 struct hash entry_key(const char *tag, struct span space, struct span name)
 {
@@ -117,7 +119,12 @@ void authority_follow_rules(struct authority *authority, uint64_t rules)
     }
     if (authority->rules < RULES_TEAMS && rules >= RULES_TEAMS)
         seats_assign_all(authority);
+    if (authority->rules < RULES_LASTING_SEATS && rules >= RULES_LASTING_SEATS) {
+        seats_follow_past_rotations(authority);
+        key_names_follow_past_rotations(authority);
+    }
     authority->rules = rules;
+    limit_apply(authority);
 }
 
 static bool add_schema(struct authority *authority, const struct authority_schema *schema)
@@ -156,6 +163,7 @@ enum apm_err authority_init(struct authority *authority, const struct authority_
             put_schema(authority, type);
     }
     share_divide(authority);
+    member_index_spaces(authority);
     is_good = is_good && validators_start(authority, genesis);
     return is_good ? APM_OK : APM_ERR_GENESIS;
 }

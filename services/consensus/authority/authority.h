@@ -22,6 +22,7 @@
 #include "common/pure/ledger/ledger.h"
 #include "common/pure/stream/eras.h"
 #include "services/consensus/authority/arena.h"
+#include "common/pure/event/joint.h"
 
 /* Parameters; 0 = the default. T0 may raise all but `expiry_heights_max`. */
 struct authority_limits {
@@ -125,7 +126,14 @@ uint64_t authority_time_ms(const struct authority *authority);
 bool authority_rewinds(const struct authority *authority);
 
 bool authority_has_space(const struct authority *authority, struct span space);
-/* How often T0 has replaced a root of the namespace. */
+bool authority_is_joint(const struct authority *authority, struct span space);
+/* The member for which a key or its successor works, and the one whose capability pays for a lease.
+ * The name is empty if there is none. */
+struct joint_name authority_member_of_key(const struct authority *authority, struct span space,
+                                          const struct key *key);
+struct joint_name authority_member_of_lease(const struct authority *authority,
+                                            const struct hash *id);
+/* How often T0 has replaced a root of the namespace, or approved its acts. */
 uint64_t authority_root_changes(const struct authority *authority, struct span space);
 
 /* ---- the validators ---- */
@@ -168,7 +176,8 @@ struct lease_view {
     struct hash session; /* the lease that this one ends with; zero: none */
     uint32_t n_members;  /* leases that end with this one */
     struct span space, resource, holder;
-    struct span capability; /* the id of the one that it counts for */
+    struct span capability;   /* the id of the one that it counts for */
+    struct joint_name member; /* of that capability */
     struct key issuer;
     uint64_t issued_at_ms, renewed_at_ms;
     uint64_t expires_at_ms; /* the holder stops then, by its own clock */
@@ -211,6 +220,10 @@ struct capability_view {
     uint32_t n_leases;   /* issued with it or with one below it */
     uint32_t actors_max; /* 0: no limit of its own */
     uint32_t n_actors;   /* live capabilities below it: each counts as an actor */
+    struct joint_name member;
+    /* The key to which T0 gave a child of a joint root; zero for other capabilities. If the subject
+     * differs, it descends from this key by its own rotations. */
+    struct key approved_key;
 };
 
 bool authority_find_lease(const struct authority *authority, struct span space,

@@ -2,9 +2,11 @@
 
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/login.h"
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/seat.h"
+#include "services/consensus/authority/member.h"
 
 uint32_t capability_find(const struct authority *authority, uint32_t space, struct span id)
 {
@@ -152,6 +154,12 @@ static bool plan_of(const struct act *act, const struct payload_CapabilityGrante
     return true;
 }
 
+/* A plan without an end inherits one. */
+static bool ends_in_time(const struct capability_plan *plan, const struct capability *above)
+{
+    return above->expires_at_ms == 0 || plan->expires_at_ms <= above->expires_at_ms;
+}
+
 /* What the request leaves out comes from the capability above. */
 static struct capability_plan inherit(const struct authority *authority,
                                       const struct capability_plan *plan,
@@ -159,17 +167,12 @@ static struct capability_plan inherit(const struct authority *authority,
 {
     struct capability_plan whole = *plan;
 
-    if (whole.expires_at_ms == 0)
+    /* A voucher need not know when its own capability ends. */
+    if (whole.expires_at_ms == 0 || (plan->identity.size > 0 && !ends_in_time(plan, above)))
         whole.expires_at_ms = above->expires_at_ms;
     if (whole.prefix.size == 0)
         whole.prefix = capability_prefix(authority, above);
     return whole;
-}
-
-/* A plan without an end inherits one. */
-static bool ends_in_time(const struct capability_plan *plan, const struct capability *above)
-{
-    return above->expires_at_ms == 0 || plan->expires_at_ms <= above->expires_at_ms;
 }
 
 static bool is_subset(const struct authority *authority, const struct capability_plan *plan,
@@ -198,14 +201,21 @@ static enum outcome cut(const struct act *act, uint32_t from, const struct capab
     struct authority *authority = act->authority;
     const struct capability *above = &authority->capabilities[from];
     struct capability_plan plan = inherit(authority, asked, above);
-    plan.parent = from;
+    UNCLEARED uint8_t login_name[LOGIN_NAME_BYTES];
 
+    plan.parent = from;
+    plan.login_name = login_make_name(authority, &plan, login_name);
     if (!is_subset(authority, &plan, above))
         return OUTCOME_CAPABILITY_NOT_SUBSET;
     if (above->depth == DELEGATION_DEPTH_MAX)
         return OUTCOME_CAPABILITY_TOO_DEEP;
     if (plan.expires_at_ms != 0 && plan.expires_at_ms <= act->time_ms)
         return OUTCOME_CAPABILITY_EXPIRED;
+    enum outcome outcome = login_judge_grant(act, &plan);
+    if (outcome == OUTCOME_APPLIED)
+        outcome = member_judge_grant(act, &plan);
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
     if (!capability_id_is_free(authority, act->space, plan.id))
         return OUTCOME_CAPABILITY_EXISTS;
     if (actor_is_gone(authority, &plan.subject))
@@ -265,16 +275,6 @@ static uint32_t find_source(const struct act *act, const struct capability_plan 
     return slot != SLOT_NONE ? slot : payer_choose(authority, first, may_grant, &source);
 }
 
-enum outcome capability_grant(const struct act *act)
-{
-    struct capability_plan plan;
-    if (!plan_of(act, &act->payload->CapabilityGranted, &plan))
-        return OUTCOME_BAD_PAYLOAD;
-
-    uint32_t from = find_source(act, &plan);
-    return from == SLOT_NONE ? OUTCOME_CAPABILITY_NOT_SUBSET : cut(act, from, &plan);
-}
-
 /* Whether the named capability can be used or ended at all. */
 static enum outcome look_up(const struct act *act, struct span id, uint32_t *ret_slot)
 {
@@ -292,25 +292,24 @@ static enum outcome look_up(const struct act *act, struct span id, uint32_t *ret
     return OUTCOME_APPLIED;
 }
 
-enum outcome capability_delegate(const struct act *act)
+/* Without a `parent`, one of the signer's capabilities is chosen. `enrolment` may be NULL. */
+static enum outcome grant(const struct act *act, const struct payload_CapabilityGranted *asked,
+                          struct span parent, const struct payload_KeyEnrolled *enrolment)
 {
-    const struct payload_CapabilityDelegated *asked = &act->payload->CapabilityDelegated;
-    const struct payload_CapabilityGranted part = {
-        .capability_id = asked->capability_id,
-        .subject = asked->subject,
-        .rights = asked->rights,
-        .expires_at_ms = asked->expires_at_ms,
-        .resource_prefix = asked->resource_prefix,
-        .leases_max = asked->leases_max,
-        .actors_max = asked->actors_max,
-        .ttl_ms = asked->ttl_ms,
-    };
     struct capability_plan plan;
-    if (!plan_of(act, &part, &plan))
-        return OUTCOME_BAD_PAYLOAD;
-
     uint32_t from;
-    enum outcome outcome = look_up(act, asked->from, &from);
+
+    if (!plan_of(act, asked, &plan))
+        return OUTCOME_BAD_PAYLOAD;
+    if (enrolment != NULL) {
+        plan.consents_to = joint_name_of(enrolment->member);
+        plan.identity = enrolment->login;
+    }
+    if (parent.size == 0) {
+        from = find_source(act, &plan);
+        return from == SLOT_NONE ? OUTCOME_CAPABILITY_NOT_SUBSET : cut(act, from, &plan);
+    }
+    enum outcome outcome = look_up(act, parent, &from);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
 
@@ -320,6 +319,33 @@ enum outcome capability_delegate(const struct act *act)
     if (!allows_type(above, EVENT_CapabilityDelegated))
         return OUTCOME_NO_RIGHT;
     return cut(act, from, &plan);
+}
+
+/* The fields of a CapabilityGranted, copied from a payload that has more. */
+#define COPY_FIELD(asked, kind, field, min, max, need) .field = (asked)->field,
+#define TERMS_OF(asked)                                                                            \
+    (&(struct payload_CapabilityGranted){EVENT_FIELDS_CapabilityGranted(COPY_FIELD, asked)})
+
+enum outcome capability_grant(const struct act *act)
+{
+    return grant(act, &act->payload->CapabilityGranted, span_of(NULL, 0), NULL);
+}
+
+enum outcome capability_delegate(const struct act *act)
+{
+    const struct payload_CapabilityDelegated *asked = &act->payload->CapabilityDelegated;
+
+    return grant(act, TERMS_OF(asked), asked->from, NULL);
+}
+
+/* The subject's signature was checked with the bundle's (bundle_check_proofs). */
+enum outcome capability_enrol(const struct act *act)
+{
+    const struct payload_KeyEnrolled *asked = &act->payload->KeyEnrolled;
+
+    if (asked->login.size > 0 && !login_is_well_formed(asked))
+        return OUTCOME_BAD_PAYLOAD;
+    return grant(act, TERMS_OF(asked), asked->from, asked);
 }
 
 bool capability_owns_from(const struct authority *authority, uint32_t actor, uint32_t slot)
@@ -336,25 +362,38 @@ bool capability_owns_from(const struct authority *authority, uint32_t actor, uin
     return is_owned;
 }
 
-uint32_t capability_hand_over(struct authority *authority, const struct handover *handover)
+/* An ended capability still lets its owner renew its leases until it is marked. In a joint
+ * namespace nobody but that owner may move it, because any member can impose a rotation. */
+static bool moves_along(const struct authority *authority, const struct handover *handover,
+                        const struct capability *capability)
 {
-    uint32_t n = 0;
+    if (capability_is_login(capability))
+        return false;
+    if (handover->actor == handover->from)
+        return true;
+    return capability->has_ended
+               ? !member_space_is_joint(authority, capability->space)
+               : capability_owns_from(authority, handover->actor, capability->parent);
+}
+
+uint64_t capability_hand_over(struct authority *authority, const struct handover *handover)
+{
+    uint64_t spaces = 0;
 
     for (uint32_t space = 0; space < authority->n_spaces; space++) {
         uint32_t next, slot = actor_first(authority, handover->from, space);
         for (; slot != SLOT_NONE; slot = next) {
             const struct capability *capability = &authority->capabilities[slot];
-            bool is_live = !capability->has_ended;
             next = capability->next_of_subject;
-            if (is_live && handover->actor != handover->from &&
-                !capability_owns_from(authority, handover->actor, capability->parent))
+            if (!moves_along(authority, handover, capability))
                 continue;
-            n += is_live;
+            if (!capability->has_ended)
+                spaces |= UINT64_C(1) << space;
             if (handover->to != SLOT_NONE)
                 capability_give(authority, slot, handover->to);
         }
     }
-    return n;
+    return spaces;
 }
 
 /* An ended capability whose leases go on, so that they can still be released. Without them the
@@ -383,7 +422,7 @@ enum outcome capability_revoke(const struct act *act)
         outcome = look_up_ended(act, asked->capability_id, outcome, &slot);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-    if (!capability_owns_from(act->authority, act->actor, slot))
+    if (!capability_owns_from(act->authority, act->actor, slot) && !member_may_revoke(act, slot))
         return OUTCOME_CAPABILITY_NOT_OWNER;
     /* A root comes with genesis. If it could be revoked, one mistake of its owner would leave a
      * namespace in which nobody can ever act again. */

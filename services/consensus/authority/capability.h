@@ -15,6 +15,7 @@
 /* Handlers return the outcome and change nothing unless it is APPLIED. */
 enum outcome capability_grant(const struct act *act);
 enum outcome capability_delegate(const struct act *act);
+enum outcome capability_enrol(const struct act *act);
 enum outcome capability_revoke(const struct act *act);
 
 /* A genesis root. False: no room, or the id is taken. */
@@ -28,12 +29,12 @@ uint32_t capability_sweep(struct authority *authority, uint64_t now_ms, uint32_t
 bool capability_owns_from(const struct authority *authority, uint32_t actor, uint32_t slot);
 
 /* What the actor may take from `from` goes to `to`: everything that is its own; of another's, what
- * stands below a capability of the actor. Returns how many live ones. Without `to` (SLOT_NONE) it
- * only counts them. */
+ * stands below a capability of the actor. Returns a bit for each namespace in which a live one
+ * moves. Without `to` (SLOT_NONE) it changes nothing. */
 struct handover {
     uint32_t actor, from, to;
 };
-uint32_t capability_hand_over(struct authority *authority, const struct handover *handover);
+uint64_t capability_hand_over(struct authority *authority, const struct handover *handover);
 
 uint32_t capability_find(const struct authority *authority, uint32_t space, struct span id);
 

@@ -1,11 +1,14 @@
 #include "common/pure/governance/rules.h"
+#include "common/pure/base/utf8.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/login.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/state_codec.h"
+#include "services/consensus/authority/member.h"
 
-CODEC_COVERS(struct actor, 104);
-CODEC_COVERS(struct capability, 304);
+CODEC_COVERS(struct actor, 112);
+CODEC_COVERS(struct capability, 376);
 
 /* ---- entries ---- */
 
@@ -23,6 +26,10 @@ static void actor_codec(struct codec *codec, struct authority *authority, uint32
         codec_bool(codec, &has_origin);
     if (has_origin)
         codec_key(codec, &actor->origin);
+    if (authority->rules >= RULES_JOINT)
+        codec_bool(codec, &actor->is_unused);
+    if (authority->rules >= RULES_LASTING_SEATS)
+        codec_u64(codec, &actor->since_height);
     if (codec_loads(codec))
         actor->first_list = SLOT_NONE; /* index_capability finds its lists again */
 }
@@ -37,19 +44,25 @@ static void capability_names_codec(struct codec *codec, struct authority *author
                                    struct capability *capability)
 {
     UNCLEARED uint8_t id_bytes[ID_BYTES_MAX], rights_bytes[RIGHTS_BYTES_MAX],
-        prefix_bytes[EVENT_RESOURCE_MAX];
+        prefix_bytes[EVENT_RESOURCE_MAX], login_bytes[LOGIN_NAME_BYTES];
     const struct span id =
         name_codec(codec, capability_id(authority, capability), id_bytes, ID_BYTES_MAX);
     const struct span text = name_codec(codec, capability_rights_text(authority, capability),
                                         rights_bytes, RIGHTS_BYTES_MAX);
     const struct span prefix = name_codec(codec, capability_prefix(authority, capability),
                                           prefix_bytes, EVENT_RESOURCE_MAX);
+    struct span login = span_of(login_bytes, 0);
     struct rights rights;
 
+    if (authority->rules >= RULES_LOGINS && login_id_is_reserved(id))
+        login = name_codec(codec, capability_login_name(authority, capability), login_bytes,
+                           LOGIN_NAME_BYTES);
     if (codec_loads(codec) && codec_expect(codec, id.size > 0, "a capability has no id") &&
+        codec_expect(codec, utf8_is_valid(login), "the name of a login is not UTF-8") &&
         codec_expect(codec, rights_from_text(text, &rights),
                      "the rights of a capability are malformed"))
-        capability_name(authority, capability, id, &rights, prefix);
+        capability_name(authority, capability,
+                        &(struct capability_texts){id, &rights, prefix, login});
 }
 
 static void terms_codec(struct codec *codec, struct capability *capability)
@@ -94,6 +107,10 @@ static void capability_codec(struct codec *codec, struct authority *authority, u
     space_codec(codec, authority, &capability->space);
     capability_names_codec(codec, authority, capability);
     terms_codec(codec, capability);
+    if (authority->rules >= RULES_JOINT && capability->depth == 1) {
+        codec_string(codec, capability->member.text, sizeof(capability->member.text));
+        codec_key(codec, &capability->approved_key);
+    }
     codec_u32(codec, &capability->n_leases);
     codec_u32(codec, &capability->n_below);
     codec_u32(codec, &capability->n_kept);
@@ -291,4 +308,6 @@ void capabilities_codec(struct codec *codec, struct authority *authority)
     if (codec_is_good(codec))
         (void)codec_expect(codec, are_linked(authority),
                            "a link between actors and capabilities is broken");
+    if (codec_is_good(codec) && codec_loads(codec))
+        member_index_spaces(authority);
 }

@@ -3,6 +3,7 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/heir_changes.h"
+#include "services/consensus/authority/login.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/undo_log.h"
 
@@ -30,7 +31,7 @@ void capability_put(struct authority *authority, uint32_t slot)
     const struct capability *capability = &authority->capabilities[slot];
     const struct key *subject = &capability->subject_key;
     struct span parent = {NULL, 0};
-    uint8_t bytes[768 + RIGHTS_BYTES_MAX];
+    uint8_t bytes[896 + RIGHTS_BYTES_MAX + LOGIN_NAME_BYTES];
     struct writer writer = writer_of(bytes, sizeof(bytes));
 
     if (capability->parent != SLOT_NONE)
@@ -51,6 +52,12 @@ void capability_put(struct authority *authority, uint32_t slot)
         writer_bin(&writer, span_of(capability->releaser.b, sizeof(capability->releaser.b)));
         writer_u64(&writer, capability->n_made_at_release);
     }
+    if (!key_is_zero(&capability->approved_key)) {
+        writer_str(&writer, joint_name_span(&capability->member));
+        writer_bin(&writer, span_of(capability->approved_key.b, sizeof(struct key)));
+    }
+    if (capability_is_login(capability))
+        writer_bin(&writer, capability_login_name(authority, capability));
     authority_put(authority, &authority->capability_table.keys[slot], &writer);
 }
 
@@ -130,12 +137,15 @@ static void forget(struct authority *authority, uint32_t slot)
     uint32_t previous = all[slot].previous_ended, next = all[slot].next_ended;
 
     undo_note_row(authority, ROWS_CAPABILITIES, slot);
+    if (joint_name_is_set(&all[slot].member)) /* ended ones below it lose their member */
+        undo_note_new_members(authority);
     *(previous != SLOT_NONE ? &all[previous].next_ended : &authority->first_ended) = next;
     *(next != SLOT_NONE ? &all[next].previous_ended : &authority->last_ended) = previous;
     authority->n_ended--;
     authority_remove(authority, &authority->capability_table.keys[slot]);
     names_remove(&authority->capability_names, all[slot].names,
-                 (uint32_t)all[slot].id_size + all[slot].rights_size + all[slot].prefix_size);
+                 (uint32_t)all[slot].id_size + all[slot].rights_size + all[slot].prefix_size +
+                     all[slot].login_size);
     table_remove(&authority->capability_table, slot);
 }
 
@@ -343,15 +353,17 @@ static bool make_room(struct authority *authority, const struct capability_plan 
     return true;
 }
 
-void capability_name(struct authority *authority, struct capability *capability, struct span id,
-                     const struct rights *rights, struct span prefix)
+void capability_name(struct authority *authority, struct capability *capability,
+                     const struct capability_texts *texts)
 {
-    const struct span parts[] = {id, rights_text(rights), prefix};
+    const struct rights *rights = texts->rights;
+    const struct span parts[] = {texts->id, rights_text(rights), texts->prefix, texts->login_name};
 
     capability->names = names_add(&authority->capability_names, parts, N_ELEMENTS(parts));
-    capability->id_size = (uint16_t)id.size;
+    capability->id_size = (uint16_t)texts->id.size;
     capability->rights_size = (uint16_t)rights->size;
-    capability->prefix_size = (uint16_t)prefix.size;
+    capability->prefix_size = (uint16_t)texts->prefix.size;
+    capability->login_size = (uint16_t)texts->login_name.size;
     capability->types = rights->types;
     right_hashes_init(&authority->right_hashes[capability - authority->capabilities],
                       &authority->seed, rights_text(rights));
@@ -368,8 +380,13 @@ static void fill(struct authority *authority, struct capability *capability,
         .leases_max = plan->leases_max,
         .actors_max = plan->actors_max,
         .first_revoked = SLOT_NONE,
+        .member = plan->member,
     };
-    capability_name(authority, capability, plan->id, &plan->rights, plan->prefix);
+    if (plan->parent != SLOT_NONE && key_eq(&plan->granter, &joint_root_key))
+        capability->approved_key = plan->subject;
+    capability_name(
+        authority, capability,
+        &(struct capability_texts){plan->id, &plan->rights, plan->prefix, plan->login_name});
 }
 
 bool capability_make(struct authority *authority, const struct capability_plan *plan)

@@ -20,6 +20,9 @@ struct capability_plan {
     uint32_t leases_max; /* 0: no limit of its own */
     uint32_t actors_max; /* likewise */
     uint32_t parent;
+    struct joint_name member;         /* of a child of a joint root */
+    struct joint_name consents_to;    /* the member for which the subject has signed */
+    struct span identity, login_name; /* of a login, and otherwise empty */
 };
 
 struct hash capability_key(const struct authority *authority, uint32_t space, struct span id);
@@ -28,9 +31,15 @@ struct hash capability_key(const struct authority *authority, uint32_t space, st
  * that ended capabilities may be gone. The id is free (MUST). */
 bool capability_make(struct authority *authority, const struct capability_plan *plan);
 
+struct capability_texts {
+    struct span id;
+    const struct rights *rights;
+    struct span prefix, login_name;
+};
+
 /* Stores the texts of a capability that has just got its slot. */
-void capability_name(struct authority *authority, struct capability *capability, struct span id,
-                     const struct rights *rights, struct span prefix);
+void capability_name(struct authority *authority, struct capability *capability,
+                     const struct capability_texts *texts);
 struct rights capability_rights(const struct authority *authority,
                                 const struct capability *capability);
 

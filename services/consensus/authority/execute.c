@@ -30,6 +30,8 @@
 #include "services/consensus/authority/key_name.h"
 #include "services/consensus/authority/lease_grace.h"
 #include "services/consensus/authority/observations.h"
+#include "services/consensus/authority/member.h"
+#include "services/consensus/authority/root_acts.h"
 
 /* In the outcomes, before the derived facts: the version, the codes, and three heads. */
 #define OUTCOMES_HEAD_MAX (BLOCK_EVENTS_MAX + 32u)
@@ -196,6 +198,10 @@ static event_handler *const handlers[EVENT_NONE] = {EVENTS_IMPLEMENTED(HANDLER)}
 /* APPLIED: the event is for its handler to decide. */
 static enum outcome judge_event(const struct act *act, struct admit_event *event)
 {
+    if (act->follows_approval && !act_is_of_t0(act))
+        return OUTCOME_NOT_APPROVED;
+    if (act->follows_approval && !root_acts_allow(event->type))
+        return OUTCOME_NO_RIGHT;
     if (act->actor != SLOT_NONE && actor_is_rotated(act->authority, act->actor))
         return OUTCOME_KEY_ROTATED_AWAY; /* by an event before it in the bundle */
 
@@ -243,6 +249,11 @@ static enum outcome execute_event(struct run *run, struct act *act, struct admit
     if (outcome == OUTCOME_APPLIED)
         outcome = handlers[event->type](act);
     act->payload = NULL;
+    if (event->type == EVENT_RootActsApproved && act->authority->rules >= RULES_JOINT) {
+        act->follows_approval = true;
+        if (outcome == OUTCOME_APPLIED)
+            act->actor = actor_find(act->authority, &joint_root_key);
+    }
     return outcome;
 }
 
@@ -327,6 +338,7 @@ static void execute_bundle(struct run *run, const struct bundle_view *bundle)
         .bundle = &bundle->id,
         .derived = &run->derived,
         .is_config = run->is_config && bundle->events.n == 1,
+        .whole_bundle = bundle,
     };
     run->transactions_cost = 0;
     act.bundle_number = run->derived.next_number[act.space];
@@ -337,6 +349,8 @@ static void execute_bundle(struct run *run, const struct bundle_view *bundle)
         code = OUTCOME_UNKNOWN_NAMESPACE;
     if (code == OUTCOME_APPLIED) {
         uint32_t n_spaces = authority->n_spaces;
+        if (act.actor != SLOT_NONE)
+            authority->actors[act.actor].is_unused = false;
         execute_events(run, bundle, &act);
         if (authority->n_spaces > n_spaces)
             begin_space(run, n_spaces);

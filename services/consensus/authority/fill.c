@@ -1,6 +1,13 @@
 #include "services/consensus/authority/fill.h"
 
+#include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/share.h"
+
+static const enum share_table tables[LIMITS] = {[LIMIT_leases_max] = SHARE_OF_LEASES,
+                                                [LIMIT_capabilities_max] = SHARE_OF_PLACES,
+                                                [LIMIT_actors_max] = SHARE_OF_PLACES,
+                                                [LIMIT_objects_max] = SHARE_OF_OBJECTS,
+                                                [LIMIT_object_cells_max] = SHARE_OF_CELLS};
 
 static uint32_t used_of(const struct authority *authority, enum limit limit)
 {
@@ -49,11 +56,6 @@ static struct fill fill_of_roots(const struct authority *authority, enum share_t
 
 struct fill authority_fill(const struct authority *authority, enum limit limit)
 {
-    static const enum share_table tables[LIMITS] = {[LIMIT_leases_max] = SHARE_OF_LEASES,
-                                                    [LIMIT_capabilities_max] = SHARE_OF_PLACES,
-                                                    [LIMIT_actors_max] = SHARE_OF_PLACES,
-                                                    [LIMIT_objects_max] = SHARE_OF_OBJECTS,
-                                                    [LIMIT_object_cells_max] = SHARE_OF_CELLS};
     const enum share_table table = tables[limit];
     const uint32_t n_free = authority_free(authority, limit);
     const struct fill whole = fill_of_roots(authority, table, used_of(authority, limit), n_free);
@@ -68,4 +70,23 @@ struct fill authority_fill(const struct authority *authority, enum limit limit)
     part.n = n;
     part.max = n < n_left ? (n + n_left + 1) / 2 : n;
     return fill_ratio(&part) > fill_ratio(&whole) ? part : whole;
+}
+
+struct fill_left authority_left_for(const struct authority *authority,
+                                    const struct authority_question *question, enum limit limit)
+{
+    const uint32_t actor = actor_find(authority, &question->actor);
+    const uint32_t space = authority_space(authority, question->space);
+    const uint32_t n_free = authority_free(authority, limit);
+    struct fill_left left = {n_free, false};
+
+    if (actor == SLOT_NONE || space == SLOT_NONE)
+        return (struct fill_left){0, false};
+    for (uint32_t at = actor_first(authority, actor, space); at != SLOT_NONE;
+         at = share_above(authority, at)) {
+        const uint32_t n = share_left(authority, tables[limit], at, n_free);
+        if (n < left.n)
+            left = (struct fill_left){n, authority->capabilities[at].leases_max != 0};
+    }
+    return left;
 }

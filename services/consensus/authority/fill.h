@@ -24,6 +24,15 @@ struct fill authority_fill(const struct authority *authority, enum limit limit);
 /* Of the table. Ended capabilities that give way to new ones count as free. */
 uint32_t authority_free(const struct authority *authority, enum limit limit);
 
+struct fill_left {
+    uint32_t n;
+    bool is_quota; /* a quota sets the bound, so a higher limit would not help */
+};
+
+/* How many more leases, objects or cells the actor's first capability in the namespace can take. */
+struct fill_left authority_left_for(const struct authority *authority,
+                                    const struct authority_question *question, enum limit limit);
+
 static inline double fill_ratio(const struct fill *fill)
 {
     return fill->n >= fill->max ? 1 : (double)fill->n / fill->max;

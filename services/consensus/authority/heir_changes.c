@@ -28,7 +28,7 @@ static struct key_changes *changes_of(const struct authority *authority, const s
  * block has rotated them, and has already noted a move for the older ones. */
 static void note_keys(struct authority *authority, uint32_t actor, bool is_move)
 {
-    for (uint32_t n = 0; actor != SLOT_NONE && n <= FORMER_KEYS_MAX; n++) {
+    for (uint32_t n = 0; actor != SLOT_NONE && n <= FORMER_KEYS_MAX + 1; n++) {
         struct key_changes *changes = changes_of(authority, &authority->actors[actor].key);
         *(is_move ? &changes->moved_height : &changes->ended_height) = authority->undo->height;
         actor = authority->actors[actor].older;

@@ -2,6 +2,9 @@
 
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/login.h"
+#include "services/consensus/authority/member.h"
+#include "services/consensus/authority/seat.h"
 
 /* The actor whose key is replaced, if the signer may do it. */
 static enum outcome find_old(const struct act *act, uint32_t *ret_old)
@@ -9,7 +12,8 @@ static enum outcome find_old(const struct act *act, uint32_t *ret_old)
     const struct key *asked = &act->payload->KeyRotated.old_key;
     if (key_is_zero(asked) || key_eq(asked, &act->authority->actors[act->actor].key)) {
         *ret_old = act->actor;
-        return OUTCOME_APPLIED;
+        return login_is_held_by(act->authority, act->actor) ? OUTCOME_KEY_NOT_OWNER
+                                                            : OUTCOME_APPLIED;
     }
 
     uint32_t old = actor_find(act->authority, asked);
@@ -24,6 +28,60 @@ static enum outcome find_old(const struct act *act, uint32_t *ret_old)
     return OUTCOME_APPLIED;
 }
 
+/* Has the key never acted, and could anybody have given it all that it holds? */
+static bool holds_only_gifts(const struct authority *authority, uint32_t actor)
+{
+    const struct capability *all = authority->capabilities;
+
+    if (!authority->actors[actor].is_unused)
+        return false;
+    for (uint32_t space = 0; space < authority->n_spaces; space++)
+        for (uint32_t at = actor_first(authority, actor, space); at != SLOT_NONE;
+             at = all[at].next_of_subject)
+            if (all[at].depth == 0 || member_space_is_joint(authority, space))
+                return false;
+    return true;
+}
+
+/* Children go before their parents, so that the order of the actor's list decides nothing. */
+static void revoke_all(struct authority *authority, uint32_t actor, uint32_t space)
+{
+    for (uint32_t depth = DELEGATION_DEPTH_MAX; depth > 0; depth--) {
+        for (uint32_t next, at = actor_first(authority, actor, space); at != SLOT_NONE; at = next) {
+            next = authority->capabilities[at].next_of_subject;
+            if (authority->capabilities[at].depth == depth)
+                capability_end(authority, at, CAPABILITY_ENDED_REVOKED);
+        }
+    }
+}
+
+/* The gifts end instead of joining the old key's capabilities. Otherwise repeated rotations would
+ * collect more capabilities under one key than a search may visit. */
+static bool clear_gifts(const struct act *act, uint32_t old, uint32_t new)
+{
+    struct authority *authority = act->authority;
+    const struct handover dry_run = {act->actor, old, SLOT_NONE};
+
+    if (!holds_only_gifts(authority, new) ||
+        (capability_hand_over(authority, &dry_run) & authority->spaces_of_t0) == 0)
+        return false;
+    for (uint32_t space = 0; space < authority->n_spaces; space++)
+        revoke_all(authority, new, space);
+    return true;
+}
+
+static void succeed(const struct act *act, uint32_t new)
+{
+    struct authority *authority = act->authority;
+    const struct key *from = &authority->actors[act->actor].key, *to = &authority->actors[new].key;
+
+    actor_succeed(authority, act->actor, new, act->time_ms);
+    if (authority->rules < RULES_LASTING_SEATS)
+        return;
+    seats_follow_rotation(authority, from, to);
+    key_names_follow_rotation(authority, from, to);
+}
+
 enum outcome key_rotate(const struct act *act)
 {
     const struct key *new_key = &act->payload->KeyRotated.new_key;
@@ -31,7 +89,8 @@ enum outcome key_rotate(const struct act *act)
     enum outcome outcome = find_old(act, &old);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-    if (actor_find(act->authority, new_key) != SLOT_NONE)
+    const uint32_t known = actor_find(act->authority, new_key);
+    if (known != SLOT_NONE && !clear_gifts(act, old, known))
         return OUTCOME_KEY_IN_USE;
 
     uint32_t new = actor_add(act->authority, new_key);
@@ -42,6 +101,6 @@ enum outcome key_rotate(const struct act *act)
     /* Only the owner of a key can say that another one speaks for it: for all that it signed, and
      * that nobody may use it any more. Somebody above takes back what he gave, and no more. */
     if (old == act->actor)
-        actor_succeed(act->authority, old, new, act->time_ms);
+        succeed(act, new);
     return OUTCOME_APPLIED;
 }

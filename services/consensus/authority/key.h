@@ -9,6 +9,9 @@
  * An actor above takes over what stands below it, with the leases that count for it. The key keeps
  * what others have given to it, and can be given something again: otherwise anybody could make a
  * stranger's key useless by granting it a trifle first.
+ *
+ * A validator sees a rotation before it is ordered, and its member could make the new key an actor
+ * first. So a rotation that concerns a joint namespace ends such gifts instead of failing.
  */
 #ifndef APM2_AUTHORITY_KEY_H
 #define APM2_AUTHORITY_KEY_H

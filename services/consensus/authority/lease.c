@@ -8,9 +8,11 @@
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/indirect_end.h"
 #include "services/consensus/authority/lease_ahead.h"
+#include "services/consensus/authority/lease_party.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_session.h"
 #include "services/consensus/authority/lease_time.h"
+#include "services/consensus/authority/login.h"
 #include "services/consensus/authority/object_lease.h"
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/root.h"
@@ -327,6 +329,7 @@ static void make(const struct act *act, uint32_t slot, uint32_t payer, uint64_t 
     lease_session_enter(authority, slot);
     expiry_set(&authority->lease_expiry, slot, lease_free_after(authority, lease->expires_at_ms));
     put(authority, slot);
+    lease_party_record(act, lease);
 }
 
 static uint32_t find_payer(const struct act *act)
@@ -567,7 +570,8 @@ bool lease_may_release(const struct act *act, const struct lease *lease)
 {
     return is_issuer_or_holder(act, lease) ||
            (capability_owns_from(act->authority, act->actor, lease->payer) &&
-            payer_heir_against(act->authority, lease, act->actor, act->time_ms) == SLOT_NONE);
+            payer_heir_against(act->authority, lease, act->actor, act->time_ms) == SLOT_NONE &&
+            !login_is_vouched_by_signer(act, lease->payer));
 }
 
 enum outcome lease_release(const struct act *act)

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/object_lease.h"
 #include "services/consensus/authority/object_share.h"
 #include "services/consensus/authority/typed.h"
@@ -249,17 +250,28 @@ static bool is_lease_full(const struct authority *authority, const struct object
     return n_after > OBJECTS_OF_LEASE_MAX;
 }
 
-static enum outcome take_room(struct authority *authority, struct move *moves, uint32_t n)
+static void give_room_back(struct authority *authority, const struct move *moves, uint32_t n)
 {
+    for (; n > 0; n--)
+        object_share_move(authority, &moves[n - 1].to, &moves[n - 1].from);
+}
+
+static enum outcome take_room(struct authority *authority, struct object_plan *plans, uint32_t n,
+                              struct move *ret_moves)
+{
+    MUST(n <= OBJECT_WRITES_MAX);
+    for (uint32_t i = 0; i < n; i++)
+        if (plans[i].lease != SLOT_NONE && is_lease_full(authority, plans, n, plans[i].lease))
+            return OUTCOME_OBJECT_LEASE_FULL;
+    order_moves(authority, plans, n, ret_moves);
     for (uint32_t i = 0; i < n; i++) {
-        struct move *move = &moves[i];
+        struct move *move = &ret_moves[i];
         enum outcome outcome =
             move->plan->is_delete
                 ? OUTCOME_APPLIED
                 : object_share_choose(authority, move->plan->need, &move->from, &move->to);
         if (outcome != OUTCOME_APPLIED) {
-            for (; i > 0; i--)
-                object_share_move(authority, &moves[i - 1].to, &moves[i - 1].from);
+            give_room_back(authority, ret_moves, i);
             return outcome;
         }
         object_share_move(authority, &move->from, &move->to);
@@ -267,17 +279,34 @@ static enum outcome take_room(struct authority *authority, struct move *moves, u
     return OUTCOME_APPLIED;
 }
 
+enum outcome object_check_room(struct authority *authority, struct object_plan *plans, uint32_t n)
+{
+    UNCLEARED struct move moves[OBJECT_WRITES_MAX];
+    const enum outcome outcome = take_room(authority, plans, n, moves);
+
+    if (outcome == OUTCOME_APPLIED)
+        give_room_back(authority, moves, n);
+    return outcome;
+}
+
+void object_set_counted(struct authority *authority, uint32_t slot, bool is_counted)
+{
+    const struct object_charge charge = charge_of(authority, slot), none = {.n_cells = 0};
+    const struct hash *lease_id = &authority->objects.all[slot].lease_id;
+    const uint32_t lease = hash_is_zero(lease_id) ? SLOT_NONE : lease_find_id(authority, lease_id);
+
+    object_share_move(authority, is_counted ? &none : &charge, is_counted ? &charge : &none);
+    if (lease != SLOT_NONE && is_counted)
+        authority->objects.of_lease[lease].n++;
+    else if (lease != SLOT_NONE)
+        authority->objects.of_lease[lease].n--;
+}
+
 enum outcome object_apply(const struct act *act, struct object_plan *plans, uint32_t n)
 {
     struct authority *authority = act->authority;
     UNCLEARED struct move moves[OBJECT_WRITES_MAX];
-
-    MUST(n <= OBJECT_WRITES_MAX);
-    for (uint32_t i = 0; i < n; i++)
-        if (plans[i].lease != SLOT_NONE && is_lease_full(authority, plans, n, plans[i].lease))
-            return OUTCOME_OBJECT_LEASE_FULL;
-    order_moves(authority, plans, n, moves);
-    enum outcome outcome = take_room(authority, moves, n);
+    const enum outcome outcome = take_room(authority, plans, n, moves);
 
     for (uint32_t i = 0; i < n && outcome == OUTCOME_APPLIED; i++) {
         struct object_plan *plan = moves[i].plan;

@@ -71,6 +71,11 @@ struct object_plan object_plan_of(const struct authority *authority, uint32_t sp
  * record. If there is no room for all, nothing changes: STATE_FULL, OBJECT_SHARE_FULL or
  * OBJECT_LEASE_FULL. No record is derived. */
 enum outcome object_apply(const struct act *act, struct object_plan *plans, uint32_t n);
+/* Returns what object_apply would, and changes nothing. */
+enum outcome object_check_room(struct authority *authority, struct object_plan *plans, uint32_t n);
+/* Takes the object out of the counts of the room and of its lease, or puts it back. Only
+ * object_check_room may run in between. */
+void object_set_counted(struct authority *authority, uint32_t slot, bool is_counted);
 
 /* Gives the object a new revision with the same value and payers. */
 void object_touch(struct authority *authority, uint32_t slot, uint64_t revision, bool leaves_lease);

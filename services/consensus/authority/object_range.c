@@ -108,23 +108,58 @@ void object_ranges_add(struct object_ranges *ranges, const struct object_edit *e
     ranges->list[at] = (struct name_range){edit->name, edit->to};
 }
 
-uint32_t object_ranges_count_records(const struct act *act, const struct object_ranges *ranges)
+bool object_ranges_have(const struct object_ranges *ranges, struct span name)
 {
-    const struct objects *objects = &act->authority->objects;
-    struct span covered = span_of(NULL, 0); /* the end of the earlier ranges */
-    uint32_t n_records = 0;
+    for (uint32_t i = 0; i < ranges->n; i++)
+        if (name_range_has(&ranges->list[i], name))
+            return true;
+    return false;
+}
 
+/* Keeps of each range only what no earlier one covers. */
+static void make_disjoint(const struct object_ranges *ranges, struct object_ranges *ret_disjoint)
+{
+    struct span covered = span_of(NULL, 0); /* the end of the earlier ranges */
+
+    ret_disjoint->n = 0;
     for (uint32_t i = 0; i < ranges->n; i++) {
         struct name_range rest = ranges->list[i];
         if (object_name_cmp(covered, rest.from) > 0)
             rest.from = covered;
         if (rest.to.size > 0 && object_name_cmp(rest.from, rest.to) >= 0)
             continue;
-        uint32_t n = name_order_count(&objects->order, objects->roots[act->space], &rest);
-        n_records += (n + SMALL_WRITES_MAX - 1) / SMALL_WRITES_MAX;
+        ret_disjoint->list[ret_disjoint->n++] = rest;
         if (rest.to.size == 0)
             break;
         covered = rest.to;
+    }
+}
+
+void object_ranges_set_counted(const struct act *act, const struct object_ranges *ranges,
+                               bool is_counted)
+{
+    UNCLEARED struct object_ranges disjoint;
+    struct name_cursor cursor;
+
+    make_disjoint(ranges, &disjoint);
+    for (uint32_t i = 0; i < disjoint.n; i++) {
+        begin(&cursor, act, &disjoint.list[i]);
+        for (uint32_t slot; (slot = name_cursor_next(&cursor)) != SLOT_NONE;)
+            object_set_counted(act->authority, slot, is_counted);
+    }
+}
+
+uint32_t object_ranges_count_records(const struct act *act, const struct object_ranges *ranges)
+{
+    const struct objects *objects = &act->authority->objects;
+    UNCLEARED struct object_ranges disjoint;
+    uint32_t n_records = 0;
+
+    make_disjoint(ranges, &disjoint);
+    for (uint32_t i = 0; i < disjoint.n; i++) {
+        uint32_t n =
+            name_order_count(&objects->order, objects->roots[act->space], &disjoint.list[i]);
+        n_records += (n + SMALL_WRITES_MAX - 1) / SMALL_WRITES_MAX;
     }
     return n_records;
 }

@@ -24,6 +24,10 @@ struct object_ranges {
 };
 
 void object_ranges_add(struct object_ranges *ranges, const struct object_edit *edit);
+bool object_ranges_have(const struct object_ranges *ranges, struct span name);
+/* Calls object_set_counted once for each object in the ranges. */
+void object_ranges_set_counted(const struct act *act, const struct object_ranges *ranges,
+                               bool is_counted);
 /* How many ObjectsRemoved records object_ranges_delete would derive now. */
 uint32_t object_ranges_count_records(const struct act *act, const struct object_ranges *ranges);
 void object_ranges_delete(const struct act *act, const struct object_ranges *ranges);

@@ -1,11 +1,13 @@
 #include "services/consensus/authority/object_write.h"
 
+#include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/type.h"
 #include "services/consensus/authority/object_range.h"
 
 /* An event on its way through the checks. */
 struct writing {
+    enum event_type type;
     struct object_edits edits;
     struct capability_need needs[OBJECT_EDITS_MAX]; /* by edit */
     uint32_t n_plans;
@@ -121,11 +123,10 @@ static enum outcome plan_edit(const struct act *act, struct writing *writing, ui
 
 static bool puts_into_deleted_range(const struct writing *writing)
 {
-    for (uint32_t i = 0; i < writing->ranges.n; i++)
-        for (uint32_t k = 0; k < writing->n_plans; k++)
-            if (!writing->plans[k].is_delete &&
-                name_range_has(&writing->ranges.list[i], writing->plans[k].name))
-                return true;
+    for (uint32_t i = 0; i < writing->n_plans; i++)
+        if (!writing->plans[i].is_delete &&
+            object_ranges_have(&writing->ranges, writing->plans[i].name))
+            return true;
     return false;
 }
 
@@ -194,6 +195,10 @@ static void settle(const struct act *act, const struct writing *writing,
 {
     UNCLEARED uint8_t bytes[OBJECT_HISTORY_BYTES_MAX];
 
+    if (writing->type != EVENT_ObjectsTransacted) {
+        object_note_history(act, history);
+        return;
+    }
     history->has_edits = true;
     for (uint32_t i = 0; i < history->n; i++)
         history->list[i].edit = writing->edit_of_plan[i];
@@ -205,12 +210,56 @@ static void settle(const struct act *act, const struct writing *writing,
     object_ranges_delete(act, &writing->ranges);
 }
 
+static void set_deleted_counted(const struct act *act, const struct writing *writing,
+                                bool is_counted)
+{
+    for (const struct object_plan *plan = writing->plans; plan < writing->plans + writing->n_plans;
+         plan++)
+        if (plan->is_delete && plan->slot != SLOT_NONE &&
+            !object_ranges_have(&writing->ranges, plan->name))
+            object_set_counted(act->authority, plan->slot, is_counted);
+    object_ranges_set_counted(act, &writing->ranges, is_counted);
+}
+
+/* Lets the puts use all the room that the deletes free. This walks the ranges twice more, so it is
+ * only for an event that does not fit otherwise. */
+static enum outcome apply_deletes_first(const struct act *act, struct writing *writing,
+                                        struct object_history *history)
+{
+    UNCLEARED struct object_plan puts[OBJECT_WRITES_MAX];
+    uint32_t n_puts = 0;
+
+    for (uint32_t i = 0; i < writing->n_plans; i++)
+        if (!writing->plans[i].is_delete)
+            puts[n_puts++] = writing->plans[i];
+    set_deleted_counted(act, writing, false);
+    const enum outcome outcome = object_check_room(act->authority, puts, n_puts);
+    set_deleted_counted(act, writing, true);
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
+    for (uint32_t i = 0; i < writing->n_plans; i++)
+        if (writing->plans[i].is_delete && writing->plans[i].slot != SLOT_NONE)
+            object_remove(act->authority, writing->plans[i].slot);
+    settle(act, writing, history);
+    MUST(object_apply(act, puts, n_puts) == OUTCOME_APPLIED);
+    return OUTCOME_APPLIED;
+}
+
+static bool has_deletes(const struct writing *writing)
+{
+    for (uint32_t i = 0; i < writing->n_plans; i++)
+        if (writing->plans[i].is_delete)
+            return true;
+    return writing->ranges.n > 0;
+}
+
 static enum outcome run_edits(const struct act *act, enum event_type type)
 {
     const struct payload_ObjectsChanged *asked = &act->payload->ObjectsChanged;
     UNCLEARED struct writing writing;
     UNCLEARED struct object_history history;
 
+    writing.type = type;
     object_edits_reopen(asked->changes, &writing.edits);
     if (!has_rights(act, &writing, act->authority->rules >= RULES_TENANTS))
         return OUTCOME_NO_RIGHT;
@@ -225,10 +274,10 @@ static enum outcome run_edits(const struct act *act, enum event_type type)
         return outcome;
     object_recall(act->authority, writing.plans, writing.n_plans, &history);
     outcome = object_apply(act, writing.plans, writing.n_plans);
-    if (outcome == OUTCOME_APPLIED && type == EVENT_ObjectsTransacted)
+    if (outcome == OUTCOME_APPLIED)
         settle(act, &writing, &history);
-    else if (outcome == OUTCOME_APPLIED)
-        object_note_history(act, &history);
+    else if (act->authority->rules >= RULES_ROOM && has_deletes(&writing))
+        outcome = apply_deletes_first(act, &writing, &history);
     return outcome;
 }
 

@@ -2,9 +2,11 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/feed/feed_share.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/member.h"
 #include "services/consensus/authority/validator.h"
 
 const struct newest_anchor *observations_newest(const struct authority *authority)
@@ -67,6 +69,42 @@ void observations_codec(struct codec *codec, struct authority *authority)
     codec_u64(codec, &newest->seq);
     codec_optional_hash(codec, &newest->manifest);
     codec_text(codec, newest->payload, &newest->size, sizeof(newest->payload));
+    for (uint32_t i = 0; authority->rules >= RULES_JOINT && i < authority->n_spaces; i++)
+        if (authority->n_root_changes[i] > 0)
+            codec_u64(codec, &authority->n_root_acts[i]);
+}
+
+_Static_assert(NAMESPACES_MAX <= SPACE_SET_MAX, "a set can hold all namespaces");
+
+struct joint_spaces observations_joint_spaces(const struct authority *authority)
+{
+    struct joint_spaces joint = {.all.size = 0};
+
+    for (uint32_t space = 0; space < authority->n_spaces; space++) {
+        const struct span name = name_span(&authority->spaces[space]);
+        if (!member_space_is_joint(authority, space) || feed_share_of(name) != SHARE_TELEMETRY)
+            continue;
+        space_set_add(&joint.all, name);
+        if (authority->n_root_changes[space] == authority->n_root_acts[space])
+            space_set_add(&joint.founded, name);
+    }
+    return joint;
+}
+
+/* The signer's clock may be ahead. A thief of the former key can sign any stamp, so the allowance
+ * also ends by this node's time. */
+struct key observations_entitled_key(const struct authority *authority,
+                                     const struct wire_signed_report *report, uint64_t time_ms)
+{
+    const uint32_t signer = actor_find(authority, &report->actor);
+
+    if (signer == SLOT_NONE || !actor_is_rotated(authority, signer))
+        return report->actor;
+    const uint64_t rotated_ms = authority->actors[signer].rotated_at_ms;
+    if (feed_hlc_ms(report->stamp) > rotated_ms + REPORT_AHEAD_MAX_MS ||
+        time_ms > rotated_ms + REPORT_AGE_MAX_MS)
+        return report->actor;
+    return authority->actors[actor_find_newest(authority, &report->actor)].key;
 }
 
 /* The lowest quota from this capability up to its root. */

@@ -9,6 +9,7 @@
 
 #include "common/pure/observe/report.h"
 #include "common/pure/observe/claim.h"
+#include "common/pure/observe/space_set.h"
 #include "services/consensus/authority/authority.h"
 #include "services/consensus/authority/codec.h"
 
@@ -31,6 +32,14 @@ bool observations_are_signed(const struct authority *authority,
                              const struct payload_ObservationsAnchored *anchor);
 enum outcome observations_anchor(const struct act *act);
 void observations_codec(struct codec *codec, struct authority *authority);
+
+struct joint_spaces observations_joint_spaces(const struct authority *authority);
+
+/* The key whose capabilities decide about a report from another validator's feed. That is the
+ * successor of a key which its owner has replaced just after signing, and otherwise the key itself.
+ */
+struct key observations_entitled_key(const struct authority *authority,
+                                     const struct wire_signed_report *report, uint64_t time_ms);
 
 struct report_permit {
     bool is_allowed;

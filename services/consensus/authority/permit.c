@@ -1,11 +1,14 @@
 #include "services/consensus/authority/permit.h"
 
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/object_write.h"
 #include "services/consensus/authority/step_take.h"
 #include "services/consensus/authority/step_vote.h"
 #include "services/consensus/authority/validator_plan.h"
 #include "services/consensus/authority/seat.h"
+#include "services/consensus/authority/root_acts.h"
+#include "services/consensus/authority/member.h"
 
 struct judgement {
     enum outcome code;
@@ -20,7 +23,13 @@ static enum outcome right_if(bool has_right)
 
 static enum outcome judge_approver(const struct act *act, const struct type *type)
 {
-    return voter_judge(act, type, voter_of(act, type->newest->definition));
+    const struct voter voter = voter_of(act, type->newest);
+
+    /* The first block of the new rules will hand it the seat of its former key. */
+    if (voter.index == DEFINITION_UNKNOWN && voter.own != 0 &&
+        authority_next_rules(act->authority) >= RULES_LASTING_SEATS)
+        return OUTCOME_APPLIED;
+    return voter_judge(act, type, voter);
 }
 
 static enum outcome judge_step(const struct act *act, const struct wire_event *event)
@@ -32,7 +41,8 @@ static enum outcome judge_step(const struct act *act, const struct wire_event *e
     if (found.fault.code != OUTCOME_APPLIED)
         return !found.is_final && seat_is_owner(act, step.envelope.resource) ? OUTCOME_APPLIED
                                                                              : found.fault.code;
-    if (step.envelope.vote == STEP_VOTE_CANCEL && seat_is_owner(act, type_prefix(step.type)))
+    if (step.envelope.vote == STEP_VOTE_CANCEL && seat_is_owner(act, type_prefix(step.type)) &&
+        member_may_govern(act, step.type))
         return OUTCOME_APPLIED;
     if (definition_step(step.type->newest->definition, step.number).needs_approval)
         return judge_approver(act, step.type);
@@ -81,6 +91,26 @@ static struct judgement judge(struct act act, struct span bytes)
                               event_right(event.type) == EVENT_SchemaRegistered};
 }
 
+/* T0's approval is the right to all events of the bundle. */
+static void permit_root_acts(struct act act, struct permit *ret_permit)
+{
+    const struct bundle_view *bundle = act.whole_bundle;
+    UNCLEARED struct admit_event event;
+    struct span bytes;
+
+    if (!blobs_next(&bundle->events, &(size_t){0}, &bytes) ||
+        admit_event(act.authority, bytes, &event).code != OUTCOME_APPLIED)
+        return;
+    act.payload = &event.payload;
+    const enum outcome outcome = root_acts_judge(&act);
+    if (outcome == OUTCOME_APPLIED)
+        return;
+    ret_permit->verdict = PERMIT_NONE;
+    ret_permit->position = 0;
+    memset(ret_permit->codes, OUTCOME_NOT_APPROVED, bundle->events.n);
+    ret_permit->codes[0] = (uint8_t)outcome;
+}
+
 void authority_permit(const struct authority *authority, const struct bundle_view *bundle,
                       uint64_t time_ms, struct permit *ret_permit)
 {
@@ -88,13 +118,19 @@ void authority_permit(const struct authority *authority, const struct bundle_vie
     const struct act act = {.authority = (struct authority *)(uintptr_t)authority,
                             .actor = actor_find(authority, &bundle->body.actor),
                             .space = authority_space(authority, bundle->body.space),
-                            .time_ms = time_ms};
+                            .space_name = bundle->body.space,
+                            .time_ms = time_ms,
+                            .whole_bundle = bundle};
     bool has_right = false, denies_content = false, may_read = true;
     uint32_t n_denied = 0;
     struct span bytes;
     size_t cursor = 0;
 
     ret_permit->verdict = PERMIT_ORDER;
+    if (act.space != SLOT_NONE && root_acts_open(authority, bundle)) {
+        permit_root_acts(act, ret_permit);
+        return;
+    }
     if (act.actor == SLOT_NONE || act.space == SLOT_NONE)
         return;
     for (uint32_t i = 0; blobs_next(&bundle->events, &cursor, &bytes); i++) {

@@ -8,6 +8,7 @@
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/rows.h"
 #include "services/consensus/authority/share.h"
+#include "services/consensus/authority/member.h"
 
 static struct capability_need need_of(const struct authority *authority,
                                       const struct authority_question *question)
@@ -66,6 +67,7 @@ struct lease_view view_lease(const struct authority *authority, uint32_t slot)
         .resource = lease_resource(authority, lease),
         .holder = lease_holder(authority, lease),
         .capability = capability_id(authority, &authority->capabilities[lease->payer]),
+        .member = member_of_capability(authority, lease->payer),
         .issuer = lease->issuer,
         .issued_at_ms = lease->issued_at_ms,
         .renewed_at_ms = lease->renewed_at_ms,
@@ -102,6 +104,8 @@ struct capability_view view_capability(const struct authority *authority, uint32
         .n_leases = capability->n_leases,
         .actors_max = capability->actors_max,
         .n_actors = capability->has_ended ? 0 : capability->n_below,
+        .member = member_of_capability(authority, slot),
+        .approved_key = capability->approved_key,
     };
 }
 
@@ -339,7 +343,17 @@ static bool is_live_branch(const struct authority *authority, uint32_t slot, con
     return is_live(authority, slot, context) && authority->capabilities[slot].branch == slot;
 }
 
-/* Among namespaces the oldest counts, so that a gift in another one changes nothing. */
+/* Among namespaces the oldest capability counts, so that a later gift in another one changes
+ * nothing. Joint namespaces come first, because no gift reaches a key there. */
+static bool counts_before(const struct authority *authority, const struct capability *a,
+                          const struct capability *b)
+{
+    const bool is_joint = member_space_is_joint(authority, a->space);
+
+    return is_joint != member_space_is_joint(authority, b->space) ? is_joint
+                                                                  : a->number < b->number;
+}
+
 static uint32_t choose_in_all_spaces(const struct authority *authority, uint32_t actor,
                                      payer_test *test)
 {
@@ -349,7 +363,8 @@ static uint32_t choose_in_all_spaces(const struct authority *authority, uint32_t
     for (uint32_t space = 0; actor != SLOT_NONE && space < authority->n_spaces; space++) {
         const uint32_t slot =
             payer_choose(authority, actor_first(authority, actor, space), test, NULL);
-        if (slot != SLOT_NONE && (oldest == SLOT_NONE || all[slot].number < all[oldest].number))
+        if (slot != SLOT_NONE &&
+            (oldest == SLOT_NONE || counts_before(authority, &all[slot], &all[oldest])))
             oldest = slot;
     }
     return oldest;

@@ -1,6 +1,7 @@
 #include "services/consensus/authority/row_walk.h"
 
 #include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/login.h"
 #include "services/consensus/authority/rows.h"
 #include "services/consensus/authority/undo_log.h"
 
@@ -127,13 +128,21 @@ static bool read_slot(struct row_walk *walk, uint32_t slot, struct past_row *ret
     return true;
 }
 
+/* Thousands of these may wait to be overwritten, and would bury the other rows. */
+static bool is_ended_login(const struct row *row)
+{
+    return row->table == ROWS_CAPABILITIES &&
+           row->values[ROW_CAPABILITY_STATE].number != ROW_LIVE &&
+           login_id_is_reserved(row->values[ROW_CAPABILITY_ID].bytes);
+}
+
 bool row_walk_next(struct row_walk *walk, struct row *ret_row)
 {
     const struct span prefix = walk->search.prefix;
     struct past_row found;
 
     while (walk->slot < walk->end_slot) {
-        if (!read_slot(walk, walk->slot++, &found))
+        if (!read_slot(walk, walk->slot++, &found) || is_ended_login(&found.row))
             continue;
         const struct span name = found.row.values[0].bytes;
         if (name.size >= prefix.size && span_eq(span_of(name.data, prefix.size), prefix)) {

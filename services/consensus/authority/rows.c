@@ -40,6 +40,7 @@ QUICK struct row lease_row(const struct lease_view *lease)
                             BYTES(LEASE_SESSION, hash_or_none(&lease->session)),
                             NUMBER(LEASE_MEMBERS, lease->n_members),
                             NUMBER(LEASE_PROVISIONAL, lease->is_provisional),
+                            BYTES(LEASE_MEMBER, joint_name_span(&lease->member)),
                         }};
 }
 
@@ -69,6 +70,7 @@ struct row row_of_capability(const struct capability_view *capability)
                             NUMBER(CAPABILITY_LEASES_LIMIT, capability->leases_max),
                             NUMBER(CAPABILITY_N_ACTORS, capability->n_actors),
                             NUMBER(CAPABILITY_ACTORS_LIMIT, capability->actors_max),
+                            BYTES(CAPABILITY_MEMBER, joint_name_span(&capability->member)),
                         }};
 }
 
@@ -161,17 +163,18 @@ struct past_row rows_at_height(const struct authority *authority, enum row_table
 
 /* ---- rows in the undo log ---- */
 
-QUICK void write_value(struct writer *writer, bool is_bytes, struct row_value value)
+QUICK void write_value(struct writer *writer, enum row_kind kind, struct row_value value)
 {
-    if (is_bytes)
+    if (kind == ROW_TEXT || kind == ROW_HEX)
         quick_write_bin(writer, value.bytes);
-    else
+    else if (kind != ROW_NOTE)
         quick_write_u64(writer, value.number);
+    else if (value.bytes.size > 0)
+        quick_write_str(writer, value.bytes);
 }
 
 #define WRITE_FIELD(constant, name, kind, role, presence, choices)                                 \
-    write_value(&writer, ROW_##kind == ROW_TEXT || ROW_##kind == ROW_HEX,                          \
-                row.values[ROW_##constant]);
+    write_value(&writer, ROW_##kind, row.values[ROW_##constant]);
 
 /* Four numbers follow the fields. All are usually 0, which takes one byte: NOT_ENDED wraps around.
  */

@@ -168,6 +168,21 @@ bool share_has_room(const struct authority *authority, enum share_table table, u
     return !is_full(authority, table, slot, n_free, n - 1);
 }
 
+uint32_t share_left(const struct authority *authority, enum share_table table, uint32_t slot,
+                    uint32_t n_free)
+{
+    uint32_t low = 0, high = n_free;
+
+    while (low < high) {
+        const uint32_t middle = low + (high - low) / 2;
+        if (is_full(authority, table, slot, n_free, middle))
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
 /* 0 unless it is a live child of a root without a quota. */
 static uint32_t busy_count(const struct authority *authority, enum share_table table, uint32_t slot)
 {

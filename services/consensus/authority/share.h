@@ -64,6 +64,11 @@ void share_set_objects(struct authority *authority, uint32_t slot, uint32_t n_ob
 uint32_t share_free_for_root(const struct authority *authority, enum share_table table,
                              uint32_t root, uint32_t n_free);
 
+/* For reports: how many of the table's `n_free` entries the capability, by itself, may still take.
+ */
+uint32_t share_left(const struct authority *authority, enum share_table table, uint32_t slot,
+                    uint32_t n_free);
+
 /* For reports: the live child of a root that has no quota and takes up most. When that one shrinks,
  * another takes its place only at its own next change. SLOT_NONE: there is none. */
 uint32_t share_busiest(const struct authority *authority, enum share_table table, uint32_t *ret_n);

@@ -66,8 +66,8 @@ struct capability_heights {
  * following blocks (capability_state_of). When it has no children and no lease counts for it any
  * more, it waits to be overwritten: by the next one with its id, or when there is no other room. */
 struct capability {
-    uint32_t names; /* offset of the id, the rights and the prefix in capability_names */
-    uint16_t id_size, rights_size, prefix_size;
+    uint32_t names; /* offset in capability_names of the four texts with these sizes */
+    uint16_t id_size, rights_size, prefix_size, login_size;
     uint32_t space;
     uint64_t number;  /* older ones have smaller numbers */
     uint32_t subject; /* actor slot, while it is live */
@@ -102,6 +102,8 @@ struct capability {
     uint32_t era;            /* of a root: how often T0 has ended all its leases (root.h) */
     uint32_t first_revoked;  /* of a root: T0 has revoked this child and all older ones (root.h) */
     struct capability_heights heights;
+    struct joint_name member; /* set only in a child of a root (member.h) */
+    struct key approved_key;  /* likewise: the subject as T0 has approved it */
 };
 
 /* The ancestor that last ruled out a capability, for each kind of search. The next search
@@ -119,6 +121,8 @@ struct actor {
     uint32_t older;         /* the key that this one replaced, or SLOT_NONE */
     uint32_t successor;     /* who holds what it held, SLOT_NONE: the key is in use */
     uint64_t rotated_at_ms; /* 0: in use */
+    uint64_t since_height;  /* when the key took this slot; 0 before RULES_LASTING_SEATS */
+    bool is_unused;         /* it came under RULES_JOINT, and has signed no bundle since (key.h) */
     bool is_dirty;
     uint32_t next_dirty;
     uint32_t first_list; /* of its live capabilities, in the lowest namespace (actor_first) */
@@ -269,6 +273,8 @@ struct authority {
     struct name spaces[NAMESPACES_MAX];
     uint32_t n_spaces;
     uint64_t n_root_changes[NAMESPACES_MAX];
+    uint64_t n_root_acts[NAMESPACES_MAX]; /* those of the changes that replaced no root */
+    uint64_t spaces_of_t0; /* a bit for each whose roots are all T0's; follows from the roots */
 
     struct table lease_table;
     struct lease *leases;
@@ -342,6 +348,8 @@ struct act {
     const union event_payload *payload;
     const struct lease_hint *hint; /* NULL: none (lease_ahead.h) */
     struct derived *derived;
+    const struct bundle_view *whole_bundle;
+    bool follows_approval; /* the bundle began with a RootActsApproved, whatever its outcome was */
 };
 
 /* What genesis fixes for good, without any entry: a saved state is loaded on top of it. False: its
@@ -403,6 +411,14 @@ static inline struct span capability_prefix(const struct authority *authority,
     return names_span(&authority->capability_names,
                       capability->names + capability->id_size + capability->rights_size,
                       capability->prefix_size);
+}
+
+/* Empty unless it is a login (login.h). */
+static inline struct span capability_login_name(const struct authority *authority,
+                                                const struct capability *capability)
+{
+    return span_of(capability_prefix(authority, capability).data + capability->prefix_size,
+                   capability->login_size);
 }
 
 /* Adds a derived record to the namespace. */

@@ -6,8 +6,8 @@
 #include "services/consensus/authority/token.h"
 #include "services/consensus/authority/observations.h"
 
-CODEC_COVERS(struct authority, 19632);
-CODEC_COVERS(struct tokens, 33312);
+CODEC_COVERS(struct authority, 20280);
+CODEC_COVERS(struct tokens, 33320);
 CODEC_COVERS(struct ledger_head, 2176);
 
 static void rules_codec(struct codec *codec, struct authority *authority)
@@ -131,6 +131,8 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
         codec_bool(codec, &authority->tokens->is_raise_due);
         codec_u64(codec, &authority->tokens->raised_offset);
     }
+    if (authority->rules >= RULES_CHOSEN_REVISIONS && authority->tokens->is_raise_due)
+        codec_u64(codec, &authority->tokens->chosen_offset);
     validators_codec(codec, authority->validators);
     table_sizes_codec(codec, authority);
     if (!codec_is_good(codec))

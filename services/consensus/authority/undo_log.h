@@ -37,6 +37,11 @@ void undo_end_block(struct authority *authority, const struct derived *derived);
 
 /* Before a fact of the row changes, or the row is removed. */
 void undo_note_row(struct authority *authority, enum row_table table, uint32_t slot);
+/* Leases get another member without an entry each. That is rare, so open lists start again. */
+static inline void undo_note_new_members(struct authority *authority)
+{
+    undo_store_forget_up_to(&authority->undo->store, authority->undo->height);
+}
 /* Once the new row has its name and its payer. */
 void undo_note_new(struct authority *authority, enum row_table table, uint32_t slot);
 

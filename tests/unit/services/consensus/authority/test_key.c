@@ -278,6 +278,7 @@ START_TEST(there_is_always_room_for_a_rotation)
     struct world *world = world_with((struct authority_limits){.actors = 2});
     struct signer now = signer_of(1);
 
+    world->rules = _i == 0 ? 4 : 5;
     ck_assert_int_eq(rotate(world, 0, &now), OUTCOME_APPLIED);
     for (uint8_t i = 2; i < 30; i++) {
         struct signer next = signer_of(i);
@@ -286,8 +287,10 @@ START_TEST(there_is_always_room_for_a_rotation)
         now = next;
     }
     ck_assert_uint_eq(authority_count(world->authority).actors, 2);
-    ck_assert_uint_eq(count_keys(world), 2 + 7); /* the latest former keys */
-    ck_assert_int_eq(do_issue(world, 0, "r", 1000), OUTCOME_UNKNOWN_ACTOR);
+    /* The latest former keys stay, and under rules 5 the first one. */
+    ck_assert_uint_eq(count_keys(world), _i == 0 ? 2 + 7 : 2 + 8);
+    ck_assert_int_eq(do_issue(world, 0, "r", 1000),
+                     _i == 0 ? OUTCOME_UNKNOWN_ACTOR : OUTCOME_KEY_ROTATED_AWAY);
     ck_assert_int_eq(do_grant(world, 1, "c", 5, "lease/*"), OUTCOME_STATE_FULL);
 }
 END_TEST
@@ -345,7 +348,7 @@ UNIT_MAIN("key", NULL, worlds_end, {
     tcase_add_test(tc, rotating_anothers_needs_the_right);
     tcase_add_test(tc, a_key_in_use_or_gone_is_no_new_key);
     tcase_add_test(tc, the_rest_of_its_bundle_is_of_the_old_key);
-    tcase_add_test(tc, there_is_always_room_for_a_rotation);
+    tcase_add_loop_test(tc, there_is_always_room_for_a_rotation, 0, 2);
     tcase_add_test(tc, former_keys_go_with_the_actor);
     tcase_add_test(tc, a_rotation_stands_in_the_root);
     tcase_add_test(tc, actors_are_listed_in_the_order_of_their_coming);

@@ -92,12 +92,15 @@ START_TEST(a_free_resource_is_granted_in_the_same_block_with_a_record)
 
     world_bundle(world, 0);
     struct hash id = add_await(world, &wish);
-    ck_assert_uint_eq(apply_and_list(world, records, N_ELEMENTS(records)), 2);
+    ck_assert_uint_eq(apply_and_list(world, records, N_ELEMENTS(records)), 3);
     ck_assert(records[1].type == EVENT_LeaseIssued && records[1].is_derived);
     ck_assert(span_eq(records[1].payload.LeaseIssued.holder, text("a")));
     struct lease_view lease = find(world, "r");
     ck_assert(hash_eq(&lease.id, &id) && lease.is_provisional);
     ck_assert_uint_eq(lease.token, records[1].number);
+    const struct payload_PartyNamed *party = &records[2].payload.PartyNamed;
+    ck_assert(records[2].type == EVENT_PartyNamed && party->token == lease.token);
+    ck_assert(key_eq(&party->issuer, &lease.issuer) && party->member.size == 0);
     ck_assert_uint_eq(lease.expires_at_ms, world->time_ms + PROVISIONAL_MS);
     ck_assert_uint_eq(lease.ttl_ms, HOUR_MS); /* how long a recall has to keep the resource */
     ck_assert_uint_eq(n_waiting(world, "r"), 0);
@@ -145,7 +148,7 @@ START_TEST(two_hundred_waiters_of_one_key_with_one_lease_get_it_in_order)
         release(3);
         ck_assert(holds(&ids[i]));
         ck_assert_uint_gt(find(world, "r").token, token);
-        ck_assert_uint_eq(world->executed.n_derived, 1);
+        ck_assert_uint_eq(world->executed.n_derived, 2); /* the grant and its party */
     }
 }
 END_TEST
@@ -437,7 +440,7 @@ START_TEST(work_that_a_block_leaves_is_due_at_once_and_keeps_the_order)
     uint32_t n = BLOCK_QUEUE_STEPS_MAX + 5;
 
     ck_assert_uint_eq(await_many(0, n, false), n);
-    ck_assert_uint_eq(world->executed.n_derived, BLOCK_QUEUE_STEPS_MAX);
+    ck_assert_uint_eq(world->executed.n_derived, 2 * BLOCK_QUEUE_STEPS_MAX);
     ck_assert_uint_eq(authority_due_ms(world->authority), world->time_ms + 1);
     ck_assert_int_eq(do_issue(world, 1, "r1004", HOUR_MS), OUTCOME_LEASE_CONFLICT);
     ck_assert_uint_eq(count_derived(world, "LeaseIssued"), 5);

@@ -271,13 +271,18 @@ END_TEST
 
 START_TEST(a_lease_has_a_bounded_number_of_objects)
 {
-    struct world *world = world_with((struct authority_limits){.objects = 200000});
+    const uint64_t rules = RULES_ROOM - (uint64_t)_i;
+    struct world *world = crowd_world(rules, (struct authority_limits){.objects = 200000});
 
     ck_assert_int_eq(do_issue(world, 0, "r", TTL_MS), OUTCOME_APPLIED);
     ck_assert_uint_eq(put_many(world, 0, on_lease(put_of("o", 0), "r"), OBJECTS_OF_LEASE_MAX + 1),
                       OBJECTS_OF_LEASE_MAX);
     ck_assert_int_eq(EDIT(world, 0, on_lease(put_of("x", 1), "r")), OUTCOME_OBJECT_LEASE_FULL);
     ck_assert_int_eq(EDIT(world, 0, on_lease(put_of("o7", 1), "r")), OUTCOME_APPLIED);
+    ck_assert_int_eq(EDIT(world, 0, on_lease(put_of("x", 1), "r"), delete_of("o7")),
+                     rules < RULES_ROOM ? OUTCOME_OBJECT_LEASE_FULL : OUTCOME_APPLIED);
+    ck_assert_int_eq(EDIT(world, 0, on_lease(put_of("y", 1), "r"), delete_of("none")),
+                     OUTCOME_OBJECT_LEASE_FULL);
 }
 END_TEST
 
@@ -425,7 +430,7 @@ UNIT_MAIN("object", NULL, worlds_end, {
     tcase_add_test(tc, only_an_actor_that_may_release_a_lease_changes_its_objects);
     tcase_add_loop_test(tc, objects_end_with_their_lease_a_thousand_in_a_block, 0,
                         N_ELEMENTS(ends));
-    tcase_add_test(tc, a_lease_has_a_bounded_number_of_objects);
+    tcase_add_loop_test(tc, a_lease_has_a_bounded_number_of_objects, 0, 2);
     tcase_add_test(tc, each_root_keeps_its_part_and_t0_raises_both_limits);
     tcase_add_test(tc, a_full_table_still_takes_writes_that_do_not_grow);
     tcase_add_test(tc, a_delegate_leaves_as_much_as_it_takes_also_after_a_new_grant);

@@ -105,6 +105,33 @@ START_TEST(only_own_rotations_under_the_rules_5_keep_the_origin)
 }
 END_TEST
 
+static bool is_entitled(const struct world *world, unsigned int signer, uint64_t stamp_ms,
+                        uint64_t time_ms, unsigned int expected)
+{
+    const struct wire_signed_report report = {.actor = actor_key(signer), .stamp = stamp_ms << 16};
+    const struct key found = observations_entitled_key(world->authority, &report, time_ms),
+                     key = actor_key(expected);
+
+    return key_eq(&found, &key);
+}
+
+START_TEST(a_report_outlasts_its_authors_own_rotation_by_five_minutes)
+{
+    struct world *world = world_new();
+
+    grant(world, 0, 2, "a", 0);
+    rotate(world, 2, 2, 3);
+    const uint64_t ms = world->time_ms;
+    rotate(world, 3, 3, 4);
+    ck_assert(is_entitled(world, 2, ms + 10000, ms + 300000, 4));
+    ck_assert(is_entitled(world, 2, ms + 10001, ms + 20000, 2));
+    ck_assert(is_entitled(world, 2, ms, ms + 300001, 2));
+    ck_assert(is_entitled(world, 4, ms, ms, 4));
+    rotate(world, 0, 4, 5);
+    ck_assert(is_entitled(world, 4, ms, ms, 4));
+}
+END_TEST
+
 START_TEST(a_false_claim_is_corrected)
 {
     struct world *world = world_new();
@@ -157,6 +184,7 @@ END_TEST
 UNIT_MAIN("observations", NULL, worlds_end, {
     tcase_add_test(tc, a_report_counts_for_the_tenant_and_each_quota_above_it);
     tcase_add_test(tc, only_own_rotations_under_the_rules_5_keep_the_origin);
+    tcase_add_test(tc, a_report_outlasts_its_authors_own_rotation_by_five_minutes);
     tcase_add_test(tc, a_false_claim_is_corrected);
     tcase_add_test(tc, the_rules_5_take_only_sealed_cuts);
 })

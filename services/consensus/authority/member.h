@@ -1,0 +1,46 @@
+/*
+ * member - the members of a joint namespace, and the rules that keep them apart.
+ *
+ * Pure; private to this directory. A child of the root carries its member's name, and all below it
+ * belongs to that member. A key gets a member's capabilities only with its own consent or T0's, and
+ * only those of one member at a time. So no member ever stands above another one's key, and the
+ * ordinary rules about ancestors give it no power there.
+ *
+ * The consent has to be explicit. A validator sees a grant before it is ordered, so the first grant
+ * to a key says nothing about whose key it is.
+ */
+#ifndef APM2_AUTHORITY_MEMBER_H
+#define APM2_AUTHORITY_MEMBER_H
+
+#include "services/consensus/authority/capability_tree.h"
+
+bool member_space_is_joint(const struct authority *authority, uint32_t space);
+/* Finds the joint namespaces again, after a root was made, replaced or loaded. */
+void member_index_spaces(struct authority *authority);
+
+/* Each of these names is empty if there is no member, or if the namespace is not joint. */
+struct joint_name member_of_capability(const struct authority *authority, uint32_t slot);
+struct joint_name member_of_lease(const struct authority *authority, const struct lease *lease);
+/* Also empty for a key that has kept capabilities of two members from before the hand-over. */
+struct joint_name member_of_actor(const struct authority *authority, uint32_t actor,
+                                  uint32_t space);
+
+/* Checks a grant below `plan->parent`, and sets `plan->member` for a child of a joint root. */
+enum outcome member_judge_grant(const struct act *act, struct capability_plan *plan);
+
+/* Is this a child of the root, and does the signer hold another one of the same member that may
+ * revoke? A member thereby ends its own approvers' votes without waiting for T0. */
+bool member_may_revoke(const struct act *act, uint32_t slot);
+
+/* May the signer change a typed object that is bound to this lease? */
+bool member_may_step_on(const struct act *act, const struct lease *lease);
+
+/* A type belongs to the root or member that registered its newest version. May the signer, given
+ * the right `schema/register`, change this type and cancel its approvals? */
+struct type;
+bool member_may_govern(const struct act *act, const struct type *type);
+
+/* The handler. It changes nothing unless it returns APPLIED. */
+enum outcome namespace_assign_member(const struct act *act);
+
+#endif
