@@ -151,6 +151,8 @@ bool clients_turn_away(struct clients *clients, const struct submission *submiss
     }
     metric_add(clients->env->metrics, METRIC_client_refused_total,
                clients_refusal_label(refusal.code), 1);
+    denials_log_bundle(&clients->denials, replica_authority_now(clients->replica), bundle, &refusal,
+                       submission->body != NULL);
     if (permit.verdict == PERMIT_NONE)
         reject_unordered(clients, submission, &permit);
     else

@@ -26,6 +26,7 @@
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/signer/statements.h"
 #include "services/consensus/store/store.h"
+#include "services/consensus/clients/denials.h"
 
 struct clients {
     /* Borrowed. */
@@ -46,11 +47,12 @@ struct clients {
     struct past_line past_line;
     struct recheck recheck;
     struct roll_calls roll_calls;
+    struct denials denials;
     uint64_t refusals_paid_us[4096]; /* by delegate (admission.c) */
     uint64_t all_refusals_paid_us;   /* the latest of them */
     struct hash forced; /* the change that the operator exempts from the quorum guard */
     uint64_t forced_until_ms;
-    struct root_change *root_change; /* waits for the signer; NULL: none does */
+    struct root_change *root_change; /* waits for its pieces or the signer; may be NULL */
     struct reply_batches *batches;
     uint8_t *frame; /* FRAME_BYTES_MAX: messages are encoded here */
 };
@@ -156,7 +158,7 @@ bool quorum_guard_objects(const struct clients *clients, const struct bundle_vie
                           uint64_t working);
 enum apm_err query_force(struct clients *clients, struct query_args *args, struct buf *ret_body);
 
-/* root_change.c: submits an approved NamespaceRootReplaced under the validator's key. Answers the
+/* root_change.c: submits an approved new root or root acts under the validator's key. Answers the
  * ticket once the bundle is in the mempool. */
 void root_change_begin(struct clients *clients, uint64_t ticket, struct query_args *args);
 

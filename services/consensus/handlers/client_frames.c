@@ -232,6 +232,8 @@ static void on_frame(struct node *node, const struct client_ref *client, const s
         relay_report(&node->relay, client, origin, &message.observe_report);
     else if (message.id == WIRE_claim_query && client->kind == CLIENT_ADMIN)
         relay_check_claim(&node->relay, client, &message.claim_query);
+    else if (message.id == WIRE_report_query && client->kind == CLIENT_ADMIN)
+        relay_check_reports(&node->relay, client, &message.report_query);
     else if (client->kind != CLIENT_ADMIN || !anchoring_take(&node->relay, client, &message))
         refuse_frame(node, client);
 }
