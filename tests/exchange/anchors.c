@@ -3,6 +3,10 @@
  * forks or withholds, and replays the client's reports until long after the horizon has passed
  * them. The last node misses several anchors. The rules are 4, or 5, or change on the way.
  *
+ * Under the rules 5, the namespace may be joint from the start or for a while. In the first case,
+ * the first node also carries additions that it has signed without a right, and the last node
+ * brings a report back from an absence that is longer than a unanimous horizon.
+ *
  * Then the first node stops. The others must fall idle, replace a pruned anchor, and bring back a
  * node whose database is new without any wrong answer from it.
  */
@@ -21,6 +25,8 @@
 #define JOB_EVERY_MS 8000u
 #define AWAY_MS 90000u
 #define BACK_MS 220000u
+#define LATE_BACK_MS 600000u
+#define STRANDED_JOB (JOBS + 1)
 #define REPLAYS_END_MS 750000u
 #define END_MS 800000u
 #define SETTLE_MS 60000u
@@ -30,13 +36,16 @@ struct sent_report {
     uint8_t bytes[256];
     size_t size;
     uint32_t owed; /* a bit for each node that has yet to store it */
+    bool is_forged;
 };
 
 struct scene {
     struct anchor_copy ledger;
     struct hosting hostings[NODES_MAX];
     uint32_t n_jobs, n_reports;
-    struct sent_report reports[3 * JOBS];
+    struct sent_report reports[4 * JOBS];
+    bool is_always_joint;
+    struct sent_report *stranded;
     struct writing {
         struct sent_report *report;
         uint32_t life;
@@ -51,9 +60,10 @@ static struct span job_name(uint32_t job)
     return world_text(name);
 }
 
-static void report(struct world *world, struct scene *scene, enum report_op op, uint32_t job)
+static void report(struct world *world, struct scene *scene, enum report_op op, uint32_t job,
+                   bool is_forged)
 {
-    const struct node *client = &world->nodes[1]; /* any key will do */
+    const struct node *client = &world->nodes[!is_forged]; /* any two keys will do */
     const struct wire_reported item = {.op = op,
                                        .kind =
                                            world_text(op == REPORT_ADD ? "counter:jobs" : "Job"),
@@ -66,7 +76,7 @@ static void report(struct world *world, struct scene *scene, enum report_op op, 
         span_of(bytes, wire_encode(WIRE_reported, &item, bytes, sizeof(bytes)));
     struct wire_signed_report made = {.space = world_text("kernel"),
                                       .actor = client->key,
-                                      .writer = 1,
+                                      .writer = is_forged ? 3 : 1,
                                       .stamp = feed_hlc(world->epoch_ms + world->now_ms, 0) + op,
                                       .items = {.n = 1, .items = &encoded}};
     sent->size = wire_encode(WIRE_signed_report, &made, sent->bytes, sizeof(sent->bytes));
@@ -78,6 +88,25 @@ static void report(struct world *world, struct scene *scene, enum report_op op, 
     sent->owed = op == REPORT_REMOVE ? UINT32_MAX
                                      : 1u << rng_below(&world->rng, world->n) |
                                            1u << (world->n - 1 - rng_below(&world->rng, 3));
+    if (scene->is_always_joint && op != REPORT_REMOVE)
+        sent->owed = 1u << (world->n - 2);
+    sent->is_forged = is_forged;
+    if (is_forged)
+        sent->owed = 1;
+}
+
+void anchors_endorse(struct node *node, struct span report)
+{
+    struct scene *scene = node->hosting->scene;
+    const uint64_t now_ms = node->hosting->world->now_ms;
+
+    if (now_ms >= LATE_BACK_MS && now_ms < LATE_BACK_MS + SETTLE_MS)
+        return; /* an anchor gets ahead of the stranded report's endorsement */
+    for (struct sent_report *sent = scene->reports; sent < scene->reports + scene->n_reports;
+         sent++)
+        if (!sent->is_forged && node->lies == 0 &&
+            span_eq(report, span_of(sent->bytes, sent->size)))
+            sent->owed |= 1u << node->index;
 }
 
 static void carry(struct world *world, struct scene *scene, struct node *node)
@@ -97,23 +126,44 @@ static void carry(struct world *world, struct scene *scene, struct node *node)
     }
 }
 
+/* Only the last node gets it, and is cut off until it goes down. */
+static void strand_report(struct world *world, struct scene *scene)
+{
+    const uint32_t last = world->n - 1;
+
+    for (uint32_t i = 0; i < last; i++) {
+        world->cut_until_ms[last][i] = world->cut_until_ms[i][last] = BACK_MS;
+        world_note_trouble(world, last, i, BACK_MS);
+    }
+    report(world, scene, REPORT_PUT, STRANDED_JOB, false);
+    scene->stranded = &scene->reports[scene->n_reports - 1];
+    scene->stranded->owed = 1u << last;
+}
+
 static void tick(struct world *world, struct scene *scene)
 {
     const uint32_t last = world->n - 1;
 
     if (world->now_ms % JOB_EVERY_MS == 0 && scene->n_jobs < JOBS) {
-        report(world, scene, REPORT_PUT, scene->n_jobs);
-        report(world, scene, REPORT_ADD, JOBS);
+        report(world, scene, REPORT_PUT, scene->n_jobs, false);
+        report(world, scene, REPORT_ADD, JOBS, false);
+        if (scene->is_always_joint)
+            report(world, scene, REPORT_ADD, JOBS, true);
         if (++scene->n_jobs % 2 == 0)
-            report(world, scene, REPORT_REMOVE, scene->n_jobs - 2);
+            report(world, scene, REPORT_REMOVE, scene->n_jobs - 2, false);
     }
     if (scene->n_reports > 0 && world->now_ms < REPLAYS_END_MS && rng_chance(&world->rng, 10))
         scene->reports[rng_below(&world->rng, scene->n_reports)].owed |= 1u;
+    if (scene->stranded != NULL)
+        scene->stranded->owed &= ~1u; /* the first node does not help */
+    if (world->now_ms == AWAY_MS - 5000 && scene->is_always_joint)
+        strand_report(world, scene);
     if (world->now_ms == AWAY_MS) {
+        const uint64_t back_ms = scene->is_always_joint ? LATE_BACK_MS : BACK_MS;
         node_stop(&world->nodes[last]);
-        (void)world_add(world, EVENT_START, BACK_MS, last);
+        (void)world_add(world, EVENT_START, back_ms, last);
         for (uint32_t i = 0; i < world->n; i++)
-            world_note_trouble(world, last, i, BACK_MS);
+            world_note_trouble(world, last, i, back_ms);
     }
     for (uint32_t i = 0; i < world->n; i++) {
         if (world->nodes[i].exchange == NULL)
@@ -142,6 +192,8 @@ static void check_values(struct world *world, const struct node *node)
 
     if (!find(merger, JOBS, "counter:jobs", &entry) || entry.total != JOBS)
         world_fail(world, "%s counts %" PRIu64 " of %u additions", node->name, entry.total, JOBS);
+    if (node->hosting->scene->stranded != NULL && !find(merger, STRANDED_JOB, "Job", &entry))
+        world_fail(world, "the report from before the long absence is lost on %s", node->name);
     for (uint32_t job = 0; job < JOBS; job++) {
         const bool is_there = find(merger, job, "Job", &entry);
         if (job % 2 == 0 && is_there)
@@ -165,6 +217,21 @@ static void check(struct world *world, const struct scene *scene, const struct n
             world_fail(world, "a fork is not settled on %s", node->name);
 }
 
+/* The nodes learn of each hand-over at different times. */
+static void draw_hand_overs(struct world *world, struct scene *scene)
+{
+    const uint64_t from_ms = UPGRADE_SPREAD_MS + rng_below(&world->rng, AWAY_MS);
+    const uint64_t until_ms = from_ms + rng_below(&world->rng, BACK_MS);
+
+    for (struct hosting *hosting = scene->hostings; hosting < scene->hostings + world->n;
+         hosting++) {
+        const uint64_t lag_ms = rng_below(&world->rng, UPGRADE_SPREAD_MS);
+        hosting->upgrade_ms = 0;
+        hosting->joint_from_ms = scene->is_always_joint ? 0 : from_ms + lag_ms;
+        hosting->joint_until_ms = scene->is_always_joint ? NEVER_MS : until_ms + lag_ms;
+    }
+}
+
 static void set_up(struct world *world, struct scene *scene)
 {
     const bool prunes = rng_chance(&world->rng, 500);
@@ -181,10 +248,14 @@ static void set_up(struct world *world, struct scene *scene)
             (struct hosting){.world = world,
                              .tables = {.node = &world->nodes[i], .prunes = prunes},
                              .ledger = &scene->ledger,
+                             .scene = scene,
                              .upgrade_ms = upgrade_ms + rng_below(&world->rng, UPGRADE_SPREAD_MS)};
         buf_init(&scene->hostings[i].tables.manifest, MIB);
         world->nodes[i].hosting = &scene->hostings[i];
     }
+    scene->is_always_joint = world->seed % 4 == 3;
+    if (scene->is_always_joint || (upgrade_ms == 0 && rng_chance(&world->rng, 600)))
+        draw_hand_overs(world, scene);
     liar->lies = 1u << (rng_chance(&world->rng, 300) ? LIE_WITHHOLDS : LIE_FORKS);
     if (liar->lies == 1u << LIE_FORKS)
         node_fork(world, liar);

@@ -39,6 +39,8 @@ struct hosting {
     bool has_old_rules_again;
     uint64_t ledger_from_ms; /* until then its consensus knows no anchor */
     uint64_t pruned;         /* the number of the last anchor that its consensus has pruned */
+    uint64_t joint_from_ms, joint_until_ms; /* by its ledger; from 0: kernel is founded as joint */
+    struct scene *scene;
 };
 
 /* mergers.c: what link/worker_link.c and consensus do. Without `node->hosting`, nothing. */
@@ -51,5 +53,7 @@ void mergers_turn(struct node *node);
 
 /* anchors.c: the whole run, with its checks. */
 void anchors_run(struct world *world);
+/* The node carries this report too, if it is the client's. */
+void anchors_endorse(struct node *node, struct span report);
 
 #endif

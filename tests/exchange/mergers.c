@@ -149,6 +149,27 @@ static void sign(struct node *node, const struct hash *content)
            &(struct wire_anchor_vote){*content, span_of(&approval, sizeof(approval)), 0});
 }
 
+static void tell_joint(struct node *node)
+{
+    struct hosting *hosting = node->hosting;
+    struct space_set joint = {.size = 0};
+
+    if (now_ms(hosting) >= hosting->joint_from_ms && now_ms(hosting) < hosting->joint_until_ms)
+        space_set_add(&joint, world_text("kernel"));
+    answer(node, WIRE_joint_news,
+           &(struct wire_joint_news){
+               space_set_span(&joint),
+               span_of(joint.marks, hosting->joint_from_ms == 0 ? joint.size : 0)});
+}
+
+static void endorse(struct node *node, const struct wire_report_query *query)
+{
+    struct span report;
+
+    for (size_t cursor = 0; query->are_own == 0 && blobs_next(&query->reports, &cursor, &report);)
+        anchors_endorse(node, report);
+}
+
 static void ask_consensus(struct node *node, struct span frame)
 {
     struct anchor_copy *ledger = node->hosting->ledger, asked = {.came_ms = 0};
@@ -163,6 +184,7 @@ static void ask_consensus(struct node *node, struct span frame)
             news.anchor.size = 0;
         if (world->now_ms < node->hosting->ledger_from_ms)
             news = (struct wire_anchor_news){.seq = 0};
+        tell_joint(node);
         answer(node, WIRE_anchor_news, &news);
         if (news.seq > 0 && news.seq == node->hosting->pruned)
             answer(node, WIRE_anchor_pruned, &(struct wire_anchor_pruned){news.manifest});
@@ -174,6 +196,8 @@ static void ask_consensus(struct node *node, struct span frame)
         if (world->now_ms + UPGRADE_SPREAD_MS < node->hosting->upgrade_ms && asked.is_sealed)
             world_fail(world, "%s seals a cut under the rules 4", node->name);
         sign(node, &asked.content);
+    } else if (message.id == WIRE_report_query) {
+        endorse(node, &message.report_query);
     } else if (message.id == WIRE_claim_query) {
         const struct wire_claim_query *query = &message.claim_query;
         answer(node, WIRE_claim_answer,

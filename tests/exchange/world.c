@@ -259,7 +259,8 @@ static void draw_node(struct world *world, uint32_t i, bool is_liar)
 
 void world_init(struct world *world, uint64_t seed, bool is_tracing)
 {
-    *world = (struct world){.rng = {seed}, .is_tracing = is_tracing, .now_ms = 1, .chain = {{9}}};
+    *world = (struct world){
+        .seed = seed, .rng = {seed}, .is_tracing = is_tracing, .now_ms = 1, .chain = {{9}}};
     world->n = 4 + 3 * rng_below(&world->rng, 2);
     uint32_t n_liars = rng_below(&world->rng, (world->n - 1) / 3 + 1);
     world->n_liars = n_liars;

@@ -74,6 +74,7 @@ struct event {
 };
 
 struct world {
+    uint64_t seed;
     struct rng rng;
     uint64_t now_ms;
     uint64_t epoch_ms; /* the wall clock at the start */

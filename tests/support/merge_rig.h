@@ -7,6 +7,7 @@
 #include "common/pure/observe/claim.h"
 #include "common/pure/observe/merge.h"
 #include "common/pure/observe/merge_upkeep.h"
+#include "common/pure/observe/witness.h"
 #include "tests/support/merge_map.h"
 #include "tests/support/unit.h"
 
@@ -126,6 +127,27 @@ static inline void rig_release(void)
     } while (!merge_release(&merge, &at));
 }
 
+static inline void rig_show_own(void)
+{
+    struct entry_key at = {.size = 0};
+    uint32_t n = 0;
+
+    do {
+        merge.budget = 1;
+        MUST(n++ < 100000);
+    } while (!pending_show_own(&merge, &at));
+}
+
+/* Of both namespaces. */
+static inline void rig_set_joint(bool is_joint)
+{
+    struct space_set joint = {.size = 0};
+
+    for (size_t i = 0; is_joint && i < 2; i++)
+        space_set_add(&joint, text(draw_spaces[i]));
+    merge_switch_joint(&merge, &joint);
+}
+
 static inline struct wire_state_entry row_at(const struct entry_key *key)
 {
     struct wire_state_entry row = {.op = 0};
@@ -209,7 +231,7 @@ static inline void rig_audit(void)
     memset(derived, 0, (map.n + 1) * sizeof(derived[0]));
     MUST(count_rows(RANGE_SURVIVOR) == 0 && merge.unfinished == NULL);
     for (uint32_t i = 0; i < map.n; i++)
-        if (strchr("achltvw", map.rows[i]->key.data[0]) != NULL)
+        if (strchr("abcdhltvw", map.rows[i]->key.data[0]) != NULL)
             derive_from(map.rows[i]);
     for (uint32_t i = 0; i < map.n; i++) {
         const struct map_row *row = map.rows[i];

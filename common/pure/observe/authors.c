@@ -35,6 +35,8 @@ static void count_confirmed(struct merge *merge, const struct wire_state_entry *
         merge_put(merge, &key, &row);
         merge->due_ms = 0; /* items may be waiting for it */
     }
+    merge->has_dispute |=
+        change > 0 && !span_eq(row.value, span_of(claim.origin.b, sizeof(claim.origin.b)));
     merge_count(merge, &key, 0, change);
 }
 

@@ -85,6 +85,12 @@ void entry_key_source(struct entry_key *key, enum entry_range range,
     entry_key_add(key, hash_span(&entry->source));
 }
 
+void entry_key_file(struct entry_key *key, struct span digest)
+{
+    entry_key_start(key, RANGE_FILE);
+    entry_key_add(key, digest);
+}
+
 void entry_key_numbered(struct entry_key *key, enum entry_range range, struct span space,
                         uint64_t number)
 {

@@ -18,24 +18,27 @@
 #define ENTRY_KEY_BYTES_MAX 768u
 #define ENTRY_BUCKETS 1024u
 
-/* The ranges c, e, i, n, q, r and w exist only under the rules 5. */
+/* The ranges b, c, d, e, i, j, n, q, r and w exist only under the rules 5. */
 enum entry_range {
     RANGE_KEPT = 'a',        /* object, then an addition's source or a reserve's key (register.h) */
+    RANGE_REPORT = 'b',      /* stamp, id: who has carried a report (witness.h) */
     RANGE_CLAIM = 'c',       /* namespace, mark: a claim, its witnesses and its usage (authors.h) */
+    RANGE_PENDING = 'd',     /* carrier, stamp, id: a copy that lacks witnesses (pending.h) */
     RANGE_UNCONFIRMED = 'e', /* the same key, while the claim lacks witnesses */
     RANGE_FILE = 'f',        /* hash: `value` is the file, which `count` entries refer to */
     RANGE_HELD = 'h',        /* due time, source: stamped in the future */
     RANGE_ORIGIN = 'i',      /* namespace, key: `value` is its origin, say `count` claims */
-    RANGE_LATE = 'l',        /* object, source: has had no effect */
-    RANGE_SIZE = 'n',        /* object: a set or a counter has `count` rows; only anchored */
-    RANGE_POSITION = 'p',    /* feed: how far it is merged; never anchored */
-    RANGE_ACCOUNT = 'q',     /* namespace, capability: `total` bytes of quota, and `count` others */
-    RANGE_RULES = 'r',       /* alone: the state has been converted to the rules 5 */
-    RANGE_SURVIVOR = 's',    /* target, source: only while a removal is applied under the rules 4 */
-    RANGE_TOMBSTONE = 't',   /* a prefix of values: removed up to the stamp `total` */
-    RANGE_USAGE = 'u',       /* node or key: uses `total` bytes, and has `count` late entries */
-    RANGE_VALUE = 'v',       /* object, part, and for PART_SLOT a hash */
-    RANGE_WAITING = 'w',     /* namespace, key, source: waits for the key's origin */
+    RANGE_JOINT = 'j',     /* alone: `value` marks the joint namespaces, `seen` also former ones */
+    RANGE_LATE = 'l',      /* object, source: has had no effect */
+    RANGE_SIZE = 'n',      /* object: a set or a counter has `count` rows; only anchored */
+    RANGE_POSITION = 'p',  /* feed: how far it is merged; never anchored */
+    RANGE_ACCOUNT = 'q',   /* namespace, capability: `total` bytes of quota, and `count` others */
+    RANGE_RULES = 'r',     /* alone: the state has been converted to the rules 5 */
+    RANGE_SURVIVOR = 's',  /* target, source: only while a removal is applied under the rules 4 */
+    RANGE_TOMBSTONE = 't', /* a prefix of values: removed up to the stamp `total` */
+    RANGE_USAGE = 'u',     /* node or key: uses `total` bytes, and has `count` late entries */
+    RANGE_VALUE = 'v',     /* object, part, and for PART_SLOT a hash */
+    RANGE_WAITING = 'w',   /* namespace, key, source: waits for the key's origin */
 };
 
 enum entry_part {
@@ -73,6 +76,7 @@ void entry_key_object(struct entry_key *key, enum entry_range range,
 void entry_key_value(struct entry_key *key, const struct wire_state_entry *entry);
 void entry_key_source(struct entry_key *key, enum entry_range range,
                       const struct wire_state_entry *entry);
+void entry_key_file(struct entry_key *key, struct span digest);
 /* In RANGE_CLAIM, RANGE_UNCONFIRMED or RANGE_ACCOUNT. */
 void entry_key_numbered(struct entry_key *key, enum entry_range range, struct span space,
                         uint64_t number);
@@ -108,8 +112,17 @@ static inline uint64_t entry_claim_mark(const struct wire_state_entry *entry)
  * last value has that stamp as its `seen` if it is not its own. */
 uint64_t entry_newest_stamp(const struct wire_state_entry *entry);
 
-/* The `seen` of an entry in RANGE_LATE that lost to a removal, and not to the horizon. */
+/* The `seen` of an entry in RANGE_LATE that did not lose to the horizon. */
 #define ENTRY_LOST_TO_REMOVAL "removed"
+#define ENTRY_UNCONFIRMED "unconfirmed" /* it may still get its witnesses until the horizon */
+#define ENTRY_REFUSED "refused"         /* by the rules of a joint namespace */
+
+/* Turns a report's id into the source of its item at this index. */
+static inline void entry_number_source(struct hash *source, uint64_t index)
+{
+    source->b[0] ^= (uint8_t)(index >> 8);
+    source->b[1] ^= (uint8_t)index;
+}
 
 /* Orders by place, stamp and source. */
 int entry_age_cmp(const struct wire_state_entry *a, const struct wire_state_entry *b);

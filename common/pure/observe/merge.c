@@ -4,6 +4,7 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/hlc.h"
+#include "common/pure/governance/notice.h"
 #include "common/pure/observe/authors.h"
 #include "common/pure/observe/claim.h"
 #include "common/pure/observe/merge_rows.h"
@@ -11,14 +12,9 @@
 #include "common/pure/observe/register.h"
 #include "common/pure/observe/removal.h"
 #include "common/pure/observe/sum.h"
+#include "common/pure/observe/witness.h"
 
 /* ---- whose item it is ---- */
-
-static void number_source(struct hash *source, uint64_t index)
-{
-    source->b[0] ^= (uint8_t)(index >> 8);
-    source->b[1] ^= (uint8_t)index;
-}
 
 /* Until its author is known, an amount with a request id has its index plus one as `count`. */
 static bool is_unnamed_request(const struct wire_state_entry *entry)
@@ -47,7 +43,7 @@ static void credit(struct wire_state_entry *entry, struct span origin)
     }
     mark_put(request, 0, entry->writer - 1);
     entry->source = hash_tagged("apm2/addition/1", parts, N_ELEMENTS(parts));
-    number_source(&entry->source, entry->count - 1);
+    entry_number_source(&entry->source, entry->count - 1);
     entry->count = 0;
 }
 
@@ -59,8 +55,9 @@ static void key_of_waiting(struct entry_key *key, const struct wire_state_entry 
     key->bytes[0] = RANGE_WAITING;
 }
 
-/* Returns false if the entry has to wait for its author's origin. */
-static bool apply(struct merge *merge, struct wire_state_entry entry)
+/* `vouched` is the origin that the witnesses of the report have named, and otherwise NULL. Returns
+ * false if the entry has to wait for its author's origin. */
+static bool apply(struct merge *merge, struct wire_state_entry entry, const struct key *vouched)
 {
     UNCLEARED struct entry_key key;
 
@@ -68,8 +65,10 @@ static bool apply(struct merge *merge, struct wire_state_entry entry)
     if (removal_covers(merge, &entry))
         return true;
     struct span origin = entry.actor;
-    if (needs_origin(merge, &entry) &&
-        (origin = authors_origin(merge, entry.space, entry.actor)).size == 0) {
+    if (needs_origin(merge, &entry))
+        origin = vouched != NULL ? span_of(vouched->b, sizeof(vouched->b))
+                                 : authors_origin(merge, entry.space, entry.actor);
+    if (origin.size == 0 && entry.actor.size > 0) {
         key_of_waiting(&key, &entry);
         entry_key_add(&key, hash_span(&entry.source));
         merge_store(merge, &key, &entry);
@@ -85,12 +84,6 @@ static bool apply(struct merge *merge, struct wire_state_entry entry)
     return true;
 }
 
-static void note_due(struct merge *merge, uint64_t due_ms)
-{
-    if (due_ms < merge->due_ms)
-        merge->due_ms = due_ms;
-}
-
 static void hold(struct merge *merge, const struct wire_state_entry *entry, uint64_t due_ms)
 {
     UNCLEARED struct entry_key key;
@@ -99,7 +92,7 @@ static void hold(struct merge *merge, const struct wire_state_entry *entry, uint
     entry_key_number(&key, due_ms);
     entry_key_add(&key, hash_span(&entry->source));
     merge_store(merge, &key, entry);
-    note_due(merge, due_ms);
+    merge_note_due(merge, due_ms);
 }
 
 static bool is_late(const struct merge *merge, const struct wire_state_entry *entry)
@@ -120,37 +113,34 @@ static void list_as_late(struct merge *merge, const struct wire_state_entry *ent
     merge->n_late++;
 }
 
-/* Returns as `apply` does. */
-static bool enter(struct merge *merge, const struct wire_state_entry *entry)
+/* As `apply`. An entry that is vouched for is never held: an honest witness has checked its stamp.
+ */
+static bool enter(struct merge *merge, const struct wire_state_entry *entry,
+                  const struct key *vouched)
 {
     const uint64_t ahead_max_ms = entry_is_report(entry) ? REPORT_AHEAD_MAX_MS : HLC_AHEAD_MAX_MS;
     const uint64_t stamp_ms = feed_hlc_ms(entry->stamp);
 
     if (is_late(merge, entry))
         list_as_late(merge, entry);
-    else if (stamp_ms > merge->now_ms + ahead_max_ms)
+    else if (vouched == NULL && stamp_ms > merge->now_ms + ahead_max_ms)
         hold(merge, entry, stamp_ms - ahead_max_ms);
     else
-        return apply(merge, *entry);
+        return apply(merge, *entry, vouched);
     return true;
 }
 
 /* The file is held for as long as the entry looks for its place. */
-static void enter_with_file(struct merge *merge, struct wire_state_entry entry, struct span file)
+static void enter_with_file(struct merge *merge, struct wire_state_entry entry, struct span file,
+                            const struct key *vouched)
 {
     uint8_t digest[crypto_hash_sha256_BYTES];
     UNCLEARED struct entry_key key;
-    struct wire_state_entry kept;
 
     (void)crypto_hash_sha256(digest, file.data, file.size);
     entry.file = span_of(digest, sizeof(digest));
-    entry_key_start(&key, RANGE_FILE);
-    entry_key_add(&key, entry.file);
-    (void)merge_get(merge, &key, &kept);
-    kept.value = file;
-    kept.count++;
-    merge_put(merge, &key, &kept);
-    (void)enter(merge, &entry);
+    merge_hold_file(merge, entry.file, file, &key);
+    (void)enter(merge, &entry, vouched);
     merge_count(merge, &key, 0, -1);
 }
 
@@ -184,6 +174,19 @@ static uint64_t total_of(struct span kind, struct span value)
 }
 
 /* ---- nodes' records ---- */
+
+static bool is_trespass(const struct merge *merge, const struct wire_state_entry *entry)
+{
+    return entry->actor.size == 0 && space_set_has(&merge->joint, entry->space) &&
+           !joint_id_is_of_node(entry->id, entry->carrier);
+}
+
+/* Notices are read from the feeds, so nobody misses their values. */
+static void refuse(struct merge *merge, const struct wire_state_entry *entry)
+{
+    if (!notice_is_kind(entry->kind))
+        merge_list_lost(merge, *entry, ENTRY_REFUSED);
+}
 
 static struct wire_state_entry entry_of_record(const struct wire_feed_record *record,
                                                const struct hash *id)
@@ -229,8 +232,10 @@ bool merge_record(struct merge *merge, const struct wire_feed_record *record, co
     if (merge->budget <= 0 || removal_blocks(merge, &entry, NULL))
         return false;
     merge_spend(merge, &entry);
-    if (has_known_schema && fold_takes(record->kind, record->payload))
-        (void)enter(merge, &entry);
+    if (is_trespass(merge, &entry))
+        refuse(merge, &entry);
+    else if (has_known_schema && fold_takes(record->kind, record->payload))
+        (void)enter(merge, &entry, NULL);
     else
         count_unusable(merge, entry);
     merge_write_charges(merge);
@@ -265,48 +270,46 @@ struct wire_state_entry merge_entry_of(const struct wire_signed_report *report,
     };
 }
 
-/* A report as one node has carried it. */
 struct copy {
-    const struct wire_feed_record *record;
-    const struct carried *carried;
-    struct span claim; /* empty: it has no key, or the rules 4 apply */
-    uint64_t mark;
-    uint64_t carrier_mark;
+    struct report_copy is;
+    uint64_t mark;             /* of its claim; 0: only its carrier pays */
+    const struct key *vouched; /* as for `apply` */
+    struct wire_author_claim decoded;
     uint8_t implied[CLAIM_BYTES_MAX];
 };
 
 /* A report without a claim was accepted under the rules 4, when every key was its own origin. */
 static void find_claim(const struct merge *merge, struct copy *copy)
 {
-    const struct key *key = &copy->carried->report.actor;
+    const struct key *key = &copy->is.carried->report.actor;
     size_t cursor = 0;
 
     if (!merge->is_lawful || key_is_zero(key))
         return;
-    if (!blobs_next(&copy->carried->claims, &cursor, &copy->claim))
-        copy->claim =
+    if (!blobs_next(&copy->is.carried->claims, &cursor, &copy->is.claim))
+        copy->is.claim =
             claim_encode(&(struct wire_author_claim){.key = *key, .origin = *key}, copy->implied);
-    copy->mark = claim_mark(copy->claim);
+    copy->mark = claim_mark(copy->is.claim);
 }
 
 static struct wire_state_entry entry_of_item(const struct merge *merge, const struct copy *copy,
                                              const struct wire_reported *item, uint32_t index)
 {
-    const struct wire_signed_report *report = &copy->carried->report;
+    const struct wire_signed_report *report = &copy->is.carried->report;
     struct wire_state_entry entry = merge_entry_of(report, item);
 
-    entry.carrier = copy->record->author;
-    entry.carried = copy->record->hlc;
+    entry.carrier = copy->is.record->author;
+    entry.carried = copy->is.record->hlc;
     entry.stamp = report->stamp + index;
     entry.place = copy->mark != 0 ? copy->mark : entry.stamp;
-    entry.source = copy->carried->id;
-    number_source(&entry.source, index);
+    entry.source = copy->is.carried->id;
+    entry_number_source(&entry.source, index);
     if (report_op_is_amount(item->op) && report_has_request_id(report))
         entry.count = index + 1;
     if (!merge->is_lawful)
         credit(&entry, entry.actor);
     if (item->op == REPORT_PUT && fold_rule_of(item->kind) == FOLD_LWW)
-        entry.seen = copy->carried->seen;
+        entry.seen = copy->is.carried->seen;
     return entry;
 }
 
@@ -315,57 +318,108 @@ static bool merge_item(struct merge *merge, const struct copy *copy,
                        const struct wire_reported *item, struct merge_progress *progress)
 {
     struct wire_state_entry entry = entry_of_item(merge, copy, item, progress->index);
+    const struct copy_verdict *verdict = &progress->verdict;
 
     if (merge->budget <= 0 || removal_blocks(merge, &entry, &progress->sweep))
         return false;
     merge_spend(merge, &entry);
+    if (verdict->effect == COPY_IS_LATE) {
+        entry.file_size = 0;
+        list_as_late(merge, &entry);
+        return true;
+    }
     if (item->op == REPORT_REMOVE && !is_late(merge, &entry)) {
         entry.anchor = merge->anchor;
-        return removal_apply(merge, &entry, copy->carrier_mark, &progress->sweep);
+        return removal_apply(merge, &entry, copy->is.carrier_mark, verdict->effect,
+                             &progress->sweep);
     }
-    if (item->file.size > 0)
-        enter_with_file(merge, entry, item->file);
-    else if (!enter(merge, &entry))
+    if (verdict->skips_writes)
+        return true;
+    if (copy->vouched != NULL && report_op_is_amount(item->op)) {
+        entry.source = verdict->amounts_id;
+        entry_number_source(&entry.source, progress->index);
+    }
+    if (is_trespass(merge, &entry))
+        refuse(merge, &entry);
+    else if (item->file.size > 0)
+        enter_with_file(merge, entry, item->file, copy->vouched);
+    else if (!enter(merge, &entry, copy->vouched))
         progress->has_waiting = true;
+    return true;
+}
+
+static bool merge_items(struct merge *merge, const struct copy *copy,
+                        struct merge_progress *progress)
+{
+    const struct wire_signed_report *report = &copy->is.carried->report;
+    struct wire_reported item;
+
+    for (size_t next = progress->cursor;
+         report_next(report, &next, &item) && merge_item(merge, copy, &item, progress);
+         progress->index++)
+        progress->cursor = next;
+    return progress->index == report->items.n;
+}
+
+/* A copy keeps its verdict through all its slices. */
+static bool merge_copy(struct merge *merge, struct copy *copy, struct merge_progress *progress)
+{
+    const struct carried *carried = copy->is.carried;
+    struct copy_verdict *verdict = &progress->verdict;
+
+    if (!witness_applies(merge, carried))
+        *verdict = (struct copy_verdict){.effect = COPY_COUNTS};
+    else if (!progress->is_unfinished)
+        *verdict = witness_take(merge, &copy->is);
+    if (verdict->effect == COPY_IS_PASSED)
+        return true;
+    if (verdict->effect == COPY_IS_LATE)
+        copy->mark = 0;
+    else if (verdict->effect != COPY_COUNTS && claim_decode(copy->is.claim, &copy->decoded))
+        copy->vouched = &copy->decoded.origin;
+    const bool has_work = !verdict->skips_writes || carried->summary.removes;
+    if (has_work && !merge_items(merge, copy, progress))
+        return false;
+    if (copy->vouched != NULL)
+        witness_finish(merge, carried, verdict->effect);
     return true;
 }
 
 bool merge_report(struct merge *merge, const struct wire_feed_record *record,
                   const struct carried *carried, struct merge_progress *progress)
 {
-    struct copy copy = {
-        .record = record, .carried = carried, .carrier_mark = mark_of(record->author)};
-    struct wire_reported item;
+    struct copy copy = {.is = {record, carried, .carrier_mark = mark_of(record->author)}};
     struct span claim;
 
     if (!merge->is_lawful && carried_needs_rules_5(carried))
         return true;
     find_claim(merge, &copy);
     if (copy.mark != 0)
-        authors_witness(merge, record, copy.claim);
+        authors_witness(merge, record, copy.is.claim);
     for (size_t cursor = 0; copy.mark == 0 && blobs_next(&carried->claims, &cursor, &claim);) {
         authors_witness(merge, record, claim);
         merge->budget--;
     }
-    for (size_t next = progress->cursor;
-         report_next(&carried->report, &next, &item) && merge_item(merge, &copy, &item, progress);
-         progress->index++)
-        progress->cursor = next;
+    progress->is_unfinished = !merge_copy(merge, &copy, progress);
     merge_write_charges(merge);
-    return progress->index == carried->report.items.n;
+    return !progress->is_unfinished;
 }
 
 /* The plan takes the carrier's word for the origin. */
 void merge_plan_report(struct merge *merge, const struct wire_feed_record *record,
                        const struct carried *carried, const struct merge_progress *progress)
 {
-    struct copy copy = {.record = record, .carried = carried};
+    struct copy copy = {.is = {.record = record, .carried = carried}};
     struct wire_author_claim claim = {.origin = carried->report.actor};
     size_t cursor = progress->cursor;
     struct wire_reported item;
 
     find_claim(merge, &copy);
-    (void)claim_decode(copy.claim, &claim);
+    (void)claim_decode(copy.is.claim, &claim);
+    if (progress->index == 0 && witness_applies(merge, carried)) {
+        copy.is.carrier_mark = mark_of(record->author);
+        witness_plan(merge, &copy.is);
+    }
     for (uint32_t i = progress->index;
          merge->budget > 0 && report_next(&carried->report, &cursor, &item); i++) {
         struct wire_state_entry entry = entry_of_item(merge, &copy, &item, i);
@@ -391,13 +445,17 @@ static bool release_row(struct merge *merge, struct entry_key *key)
     if (!merge_get(merge, key, &entry))
         return true; /* the map has failed */
     merge_spend(merge, &entry);
+    if (key->bytes[0] == RANGE_PENDING) {
+        pending_review(merge, key, entry);
+        return true;
+    }
     if (key->bytes[0] == RANGE_UNCONFIRMED) {
         authors_review(merge, key);
         return true;
     }
     const uint64_t due_ms = mark_at(span_of(key->bytes + 1, sizeof(uint64_t)), 0);
     if (key->bytes[0] == RANGE_HELD && due_ms > merge->now_ms) {
-        note_due(merge, due_ms);
+        merge_note_due(merge, due_ms);
         entry_key_start(key, RANGE_WAITING);
         return true;
     }
@@ -409,19 +467,27 @@ static bool release_row(struct merge *merge, struct entry_key *key)
     }
     if (removal_blocks(merge, &entry, NULL))
         return false;
-    (void)apply(merge, entry);
+    (void)apply(merge, entry, NULL);
     merge_drop(merge, entry_key_span(key), &entry);
     return true;
+}
+
+static enum entry_range range_after(uint8_t range)
+{
+    if (range == RANGE_PENDING)
+        return RANGE_UNCONFIRMED;
+    return range == RANGE_UNCONFIRMED ? RANGE_HELD : RANGE_WAITING;
 }
 
 bool merge_release(struct merge *merge, struct entry_key *at)
 {
     if (at->size == 0)
-        entry_key_start(at, RANGE_UNCONFIRMED);
+        entry_key_start(at, merge->ever_joint.size > 0 ? RANGE_PENDING : RANGE_UNCONFIRMED);
     while (at->size > 0 && merge->budget > 0) {
         struct entry_key key = *at;
+        const uint64_t stamp = at->bytes[0] == RANGE_PENDING ? PENDING_UNLISTED_STAMP : UINT64_MAX;
         const enum entry_search result =
-            merge->map.search(merge->map.context, span_of(at->bytes, 1), UINT64_MAX, &key);
+            merge->map.search(merge->map.context, span_of(at->bytes, 1), stamp, &key);
         if (result == SEARCH_UNFINISHED || (result == SEARCH_FOUND && !release_row(merge, &key)))
             break;
         if (result == SEARCH_FOUND)
@@ -429,7 +495,7 @@ bool merge_release(struct merge *merge, struct entry_key *at)
         else if (at->bytes[0] == RANGE_WAITING)
             at->size = 0;
         else
-            entry_key_start(at, at->bytes[0] == RANGE_UNCONFIRMED ? RANGE_HELD : RANGE_WAITING);
+            entry_key_start(at, range_after(at->bytes[0]));
     }
     merge_write_charges(merge);
     return at->size == 0;
@@ -452,6 +518,8 @@ bool merge_has_carried_removal(struct entry_map map, const struct wire_state_ent
 
 uint64_t merge_due_stamp(bool is_lawful, struct span key, const struct wire_state_entry *entry)
 {
+    if (key.data[0] == RANGE_PENDING && pending_is_listed(entry))
+        return UINT64_MAX;
     if (key.data[0] != RANGE_VALUE)
         return entry->stamp;
     if (!is_lawful)
@@ -466,6 +534,10 @@ size_t merge_prefixes(struct span key, size_t ret_sizes[3])
     struct wire_state_entry names = {.op = 0};
 
     ret_sizes[0] = 1;
+    if (key.data[0] == RANGE_PENDING) {
+        ret_sizes[1] = 1 + sizeof(uint64_t);
+        return 2;
+    }
     if (key.data[0] != RANGE_VALUE && key.data[0] != RANGE_KEPT)
         return memchr(searched_whole, key.data[0], sizeof(searched_whole)) != NULL;
     ret_sizes[1] = entry_key_names(key, &names);

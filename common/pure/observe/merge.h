@@ -21,7 +21,9 @@ WARN_UNUSED bool merge_record(struct merge *merge, const struct wire_feed_record
 struct merge_progress {
     size_t cursor; /* for report_next */
     uint32_t index;
-    bool has_waiting; /* an item waits for its author's origin */
+    bool has_waiting;   /* an item waits for its author's origin */
+    bool is_unfinished; /* an earlier slice has reached the verdict */
+    struct copy_verdict verdict;
     struct sweep sweep;
 };
 /* The caller has checked the signature. */
@@ -34,7 +36,8 @@ void merge_plan_record(struct merge *merge, const struct wire_feed_record *recor
 void merge_plan_report(struct merge *merge, const struct wire_feed_record *record,
                        const struct carried *carried, const struct merge_progress *progress);
 
-/* Lets in the entries whose time has come, or whose author's origin is known now. `at` keeps the
+/* Lets in the entries whose time has come, or whose author's origin is known now, and lists
+ * overdue reports. `at` keeps the
  * place between slices, and begins and ends empty. */
 bool merge_release(struct merge *merge, struct entry_key *at);
 

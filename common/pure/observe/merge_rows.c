@@ -5,6 +5,7 @@
 
 /* A file is a row of its own, which is read alone. */
 #define FILE_WORK 16
+#define LOST_VALUE_BYTES_MAX 256u
 
 bool merge_get(const struct merge *merge, const struct entry_key *key,
                struct wire_state_entry *ret_entry)
@@ -148,8 +149,7 @@ static void refer_to_file(const struct merge *merge, struct span digest, int64_t
 
     if (digest.size == 0)
         return;
-    entry_key_start(&key, RANGE_FILE);
-    entry_key_add(&key, digest);
+    entry_key_file(&key, digest);
     merge_count(merge, &key, 0, change);
 }
 
@@ -214,6 +214,27 @@ void merge_list_late(struct merge *merge, struct wire_state_entry entry)
     merge_store(merge, &key, &entry);
 }
 
+void merge_list_lost(struct merge *merge, struct wire_state_entry entry, const char *reason)
+{
+    entry.seen = span_of(reason, strlen(reason));
+    entry.file.size = entry.file_size = 0;
+    if (entry.value.size > LOST_VALUE_BYTES_MAX)
+        entry.value.size = 0;
+    merge_list_late(merge, entry);
+}
+
+void merge_hold_file(const struct merge *merge, struct span digest, struct span file,
+                     struct entry_key *ret_key)
+{
+    struct wire_state_entry kept;
+
+    entry_key_file(ret_key, digest);
+    (void)merge_get(merge, ret_key, &kept);
+    kept.value = file;
+    kept.count++;
+    merge_put(merge, ret_key, &kept);
+}
+
 /* ---- settings ---- */
 
 void merge_spend(struct merge *merge, const struct wire_state_entry *entry)
@@ -221,6 +242,12 @@ void merge_spend(struct merge *merge, const struct wire_state_entry *entry)
     merge->budget -= 1 + (int64_t)((entry->value.size + entry->file_size) / KIB);
     if (entry->file_size > 0)
         merge->budget -= FILE_WORK;
+}
+
+void merge_note_due(struct merge *merge, uint64_t due_ms)
+{
+    if (due_ms < merge->due_ms)
+        merge->due_ms = due_ms;
 }
 
 bool merge_is_validator(const struct merge *merge, uint64_t mark)

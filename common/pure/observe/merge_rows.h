@@ -39,9 +39,17 @@ bool merge_size_key(const struct merge *merge, struct span key,
                     const struct wire_state_entry *entry, struct entry_key *ret_key);
 /* Lists a write that has had no effect. */
 void merge_list_late(struct merge *merge, struct wire_state_entry entry);
+/* The same with one of the reasons of entry.h. The list is outside the quotas, so it keeps no files
+ * or long values of such writes. */
+void merge_list_lost(struct merge *merge, struct wire_state_entry entry, const char *reason);
+/* Stores a file with one reference, which the caller takes back from `ret_key` with merge_count. */
+void merge_hold_file(const struct merge *merge, struct span digest, struct span file,
+                     struct entry_key *ret_key);
 
 /* Takes the work for one entry from the budget. */
 void merge_spend(struct merge *merge, const struct wire_state_entry *entry);
+/* merge_release has work at this time. */
+void merge_note_due(struct merge *merge, uint64_t due_ms);
 bool merge_is_validator(const struct merge *merge, uint64_t mark);
 /* So many validators include an honest one. */
 uint32_t merge_witnesses_needed(const struct merge *merge);

@@ -9,6 +9,7 @@
 #include "common/pure/base/err.h"
 #include "common/pure/observe/entry.h"
 #include "common/pure/observe/report.h"
+#include "common/pure/observe/space_set.h"
 
 #define MERGE_LATE_KEPT_MS (7u * 86400000ull)
 
@@ -49,6 +50,21 @@ struct sweep {
     struct entry_key at;     /* the last key that the pass has dealt with */
 };
 
+/* What a copy of a report does. All but the first occur only in joint namespaces (witness.h). */
+enum copy_effect {
+    COPY_COUNTS,    /* by itself */
+    COPY_CONFIRMS,  /* it has brought enough witnesses together, so the report counts */
+    COPY_IS_SHOWN,  /* its writes count only in the live state of the node that has accepted it */
+    COPY_IS_LATE,   /* it is behind the horizon */
+    COPY_IS_PASSED, /* the report still lacks witnesses, or has been merged already */
+};
+
+struct copy_verdict {
+    enum copy_effect effect;
+    bool skips_writes;      /* this layer has them already */
+    struct hash amounts_id; /* stands for the report's id in the sources of its amounts */
+};
+
 /* Changes of usage that are not in the map yet, so that a run of items writes them once. */
 struct pending_charge {
     uint64_t claim;
@@ -78,9 +94,15 @@ struct merge {
     int64_t budget;
 
     /* Read and reset by the caller. */
-    uint64_t n_late;      /* counts the items that came after the horizon */
+    uint64_t n_late;      /* counts the items that came after the horizon, or lack witnesses */
     uint64_t due_ms;      /* is lowered to when merge_release has work */
     bool has_unconfirmed; /* a claim has been seen that lacks witnesses */
+    bool has_pending;     /* likewise a report */
+    bool has_dispute;     /* a confirmed claim gives a key another origin than the one in use */
+    bool has_cut_short;   /* the horizon has ended a report that had no time to find witnesses */
+
+    /* Kept in the state (merge_upkeep.h). The second set includes the first. */
+    struct space_set joint, ever_joint;
 
     /* The merge's own, which begins as zeros. */
     struct sweep *unfinished;

@@ -5,6 +5,7 @@
 #include "common/pure/observe/merge_rules_4.h"
 #include "common/pure/observe/register.h"
 #include "common/pure/observe/sum.h"
+#include "common/pure/observe/witness.h"
 
 struct upkeep {
     struct merge *merge;
@@ -68,12 +69,36 @@ static void expire_row(void *context, struct span key, const struct wire_state_e
     merge_drop(merge, key, entry);
 }
 
+static void expire_report(void *context, struct span key, const struct wire_state_entry *row)
+{
+    const struct upkeep *upkeep = context;
+
+    if (merge_expiry_ms(key, row) <= upkeep->horizon_ms || witness_is_outdated(upkeep->merge, row))
+        merge_drop(upkeep->merge, key, row);
+}
+
+/* Under a very short horizon, a copy stays until it has been listed. */
+static void expire_pending(void *context, struct span key, const struct wire_state_entry *row)
+{
+    const struct upkeep *upkeep = context;
+
+    if (merge_expiry_ms(key, row) > upkeep->horizon_ms)
+        return;
+    upkeep->merge->has_cut_short |= pending_since_ms(row) >= upkeep->horizon_ms;
+    if (pending_is_listed(row))
+        merge_drop(upkeep->merge, key, row);
+}
+
 void merge_expire(struct merge *merge, uint64_t horizon_ms)
 {
     static const enum entry_range ranges[] = {RANGE_KEPT, RANGE_LATE, RANGE_TOMBSTONE,
                                               RANGE_WAITING, RANGE_CLAIM};
     struct upkeep upkeep = {merge, horizon_ms};
 
+    if (merge->ever_joint.size > 0) {
+        walk(&upkeep, RANGE_REPORT, expire_report);
+        walk(&upkeep, RANGE_PENDING, expire_pending);
+    }
     for (size_t i = 0; horizon_ms > merge->horizon_ms && i < N_ELEMENTS(ranges); i++)
         walk(&upkeep, ranges[i], expire_row);
 }
@@ -135,4 +160,53 @@ void merge_convert(struct merge *merge)
     walk(&upkeep, RANGE_KEPT, convert_addition);
     walk(&upkeep, RANGE_SURVIVOR, convert_loser);
     merge_put(merge, &rules_key, &(struct wire_state_entry){.total = 5});
+}
+
+/* ---- joint namespaces ---- */
+
+static const struct entry_key joint_key = {1, {RANGE_JOINT}};
+
+void merge_load_joint(struct merge *merge)
+{
+    struct wire_state_entry row;
+
+    (void)merge_get(merge, &joint_key, &row);
+    merge->joint = space_set_of(row.value);
+    merge->ever_joint = space_set_of(row.seen);
+}
+
+static void store_joint(struct merge *merge)
+{
+    (void)space_set_unite(&merge->ever_joint, space_set_span(&merge->joint));
+    merge_put(merge, &joint_key,
+              &(struct wire_state_entry){.seen = space_set_span(&merge->ever_joint),
+                                         .value = space_set_span(&merge->joint)});
+}
+
+void merge_found_joint(struct merge *merge, const struct space_set *founded)
+{
+    if (space_set_unite(&merge->joint, space_set_span(founded)))
+        store_joint(merge);
+}
+
+/* Nobody has checked the right of a write that was stamped to take effect after the hand-over. */
+static void refuse_held(void *context, struct span key, const struct wire_state_entry *entry)
+{
+    struct merge *merge = ((const struct upkeep *)context)->merge;
+
+    if (!space_set_has(&merge->joint, entry->space) ||
+        (entry->actor.size == 0 && joint_id_is_of_node(entry->id, entry->carrier)))
+        return;
+    merge_list_lost(merge, *entry, ENTRY_REFUSED);
+    merge->n_late++;
+    merge_drop(merge, key, entry);
+}
+
+void merge_switch_joint(struct merge *merge, const struct space_set *joint)
+{
+    if (span_eq(space_set_span(&merge->joint), space_set_span(joint)))
+        return;
+    merge->joint = *joint;
+    store_joint(merge);
+    walk(&(struct upkeep){merge, 0}, RANGE_HELD, refuse_held);
 }

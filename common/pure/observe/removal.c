@@ -7,8 +7,6 @@
 
 #define WITNESS_BYTES 16u
 #define WITNESSES_MAX (2u * VALIDATORS_MAX)
-/* The list of lost writes is outside the quotas, so it keeps no files or longer values. */
-#define LOST_VALUE_BYTES_MAX 256u
 
 /* ---- tombstones ---- */
 
@@ -72,11 +70,7 @@ static void list_if_lost(struct merge *merge, struct wire_state_entry entry,
 {
     if (!merge->is_lawful || entry.carried <= removal->carried || entry.writer == removal->writer)
         return;
-    entry.seen = span_of(ENTRY_LOST_TO_REMOVAL, sizeof(ENTRY_LOST_TO_REMOVAL) - 1);
-    entry.file.size = entry.file_size = 0;
-    if (entry.value.size > LOST_VALUE_BYTES_MAX)
-        entry.value.size = 0;
-    merge_list_late(merge, entry);
+    merge_list_lost(merge, entry, ENTRY_LOST_TO_REMOVAL);
 }
 
 bool removal_covers(struct merge *merge, const struct wire_state_entry *entry)
@@ -283,21 +277,27 @@ bool removal_blocks(const struct merge *merge, const struct wire_state_entry *en
 }
 
 bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, uint64_t mark,
-                   struct sweep *sweep)
+                   enum copy_effect effect, struct sweep *sweep)
 {
     UNCLEARED uint8_t witnesses[WITNESSES_MAX * WITNESS_BYTES];
     struct wire_state_entry old, tombstone = *removal;
     size_t sizes[3];
 
-    if (sweep->up_to == 0 && !merge_is_validator(merge, mark))
+    if (sweep->up_to == 0 && effect == COPY_COUNTS && !merge_is_validator(merge, mark))
+        return true;
+    /* After a hand-back, its mark would count together with those of later removals. */
+    if (effect == COPY_IS_SHOWN && !space_set_has(&merge->joint, removal->space))
         return true;
     (void)find_tombstones(removal, &sweep->target, sizes);
     (void)merge_get(merge, &sweep->target, &old);
-    tombstone.value = add_witness(old.value, mark, removal->stamp, witnesses);
+    tombstone.value = effect == COPY_CONFIRMS
+                          ? old.value
+                          : add_witness(old.value, mark, removal->stamp, witnesses);
     tombstone.stamp = old.stamp > removal->stamp ? old.stamp : removal->stamp;
     tombstone.total = removed_up_to(&old);
-    const uint64_t up_to = witnessed_stamp(merge, tombstone.value);
-    if (sweep->up_to == 0 && up_to > removed_up_to(&old) &&
+    const uint64_t up_to =
+        effect == COPY_COUNTS ? witnessed_stamp(merge, tombstone.value) : removal->stamp;
+    if (sweep->up_to == 0 && effect != COPY_IS_SHOWN && up_to > removed_up_to(&old) &&
         feed_hlc_ms(up_to) >= merge->horizon_ms) {
         sweep->up_to = up_to;
         sweep->id_size = sizes[0];

@@ -3,7 +3,8 @@
  *
  * Pure; private to the merge. A removal's target is an id, one kind of it, or one member of a set.
  * The target's tombstone lists the highest stamp that each validator has carried. Everything up to
- * the stamp that more than f of them have reached is removed, whenever it arrives.
+ * the stamp that more than f of them have reached is removed, whenever it arrives. In a joint
+ * namespace the whole report has its witnesses (witness.h), so a confirmed removal needs no more.
  *
  * The map searches by stamp, so a sweep visits only the rows that it changes. A tombstone takes
  * effect when its sweep ends, so a node that stops in between simply merges the removal again.
@@ -16,7 +17,7 @@
 /* `mark` is its carrier's. False: the budget has run out, and the same removal has to be given
  * again. */
 bool removal_apply(struct merge *merge, const struct wire_state_entry *removal, uint64_t mark,
-                   struct sweep *sweep);
+                   enum copy_effect effect, struct sweep *sweep);
 /* True if a put or an amount is removed already. It is then listed if its author would miss it. */
 bool removal_covers(struct merge *merge, const struct wire_state_entry *entry);
 /* True while another sweep than `own` is changing the entry's id. */

@@ -37,9 +37,13 @@ const char *report_item_flaw(const struct wire_reported *item)
 
 static void summarise(struct report_summary *summary, const struct wire_reported *item)
 {
+    const enum fold_rule rule = fold_rule_of(item->kind);
+
     summary->removes |= item->op == REPORT_REMOVE;
     summary->subtracts |= item->op == REPORT_SUBTRACT;
-    summary->has_once |= fold_rule_of(item->kind) == FOLD_ONCE;
+    summary->has_once |= rule == FOLD_ONCE;
+    summary->has_amounts |= report_op_is_amount(item->op);
+    summary->accumulates |= item->op != REPORT_PUT || rule == FOLD_SET || rule == FOLD_ONCE;
     if (summary->first_id.size == 0 || entry_key_cmp(item->id, summary->first_id) < 0)
         summary->first_id = item->id;
     if (entry_key_cmp(item->id, summary->last_id) > 0)
@@ -139,7 +143,7 @@ bool carried_decode(const struct wire_feed_record *record, struct carried *ret_c
 
     if (!decode_either_form(record->payload, &outer))
         return false;
-    struct carried carried = {.seen = outer.seen, .claims = outer.claims};
+    struct carried carried = {.bytes = outer.report, .seen = outer.seen, .claims = outer.claims};
     const bool has_report = outer.report.size > 0;
     if (has_report && (report_summarise(outer.report, &carried.report, &carried.summary) != NULL ||
                        !span_eq(carried.report.space, record->space) || outer.claims.n > 1))

@@ -14,6 +14,9 @@
 #define REPORT_AHEAD_MAX_MS 10000u
 #define REPORT_AGE_MAX_MS 300000u
 
+/* The `route` of an observe_relay whose report comes from another validator's feed. */
+#define REPORT_ROUTE_OF_ENDORSEMENT span_of("endorse", 7)
+
 #define REPORT_TAG "apm2/report/1"
 #define REPORT_STATEMENT_BYTES (sizeof(REPORT_TAG) + 2 * sizeof(struct hash))
 #define REPORT_RULES_TEXT                                                                          \
@@ -50,7 +53,8 @@ bool report_verify(const struct hash *chain, const struct hash *id,
 
 /* What the items of a report do. */
 struct report_summary {
-    bool removes, subtracts, has_once;
+    bool removes, subtracts, has_once, has_amounts;
+    bool accumulates; /* it has more than last values and totals, which replace earlier ones */
     struct span first_id, last_id; /* in the order of bytes */
 };
 /* As report_decode. */
@@ -62,8 +66,10 @@ struct carried {
     struct wire_signed_report report;
     struct report_summary summary;
     struct hash id;
+    struct span bytes; /* of the report */
     struct span seen;
     struct blobs claims; /* author_claim records; none before the rules 5 */
+    bool is_from_state;  /* a pending copy that is shown again, and is no new witness */
 };
 
 /* A merge under the rules 4 ignores such a record, as released nodes do. */

@@ -153,6 +153,7 @@ void choice_of_cut(const struct anchor_view *view, const struct setbacks *setbac
     const bool retires = has_many_feeds(view);
     uint32_t highest = 0;
 
+    choice->n_bytes = view->joint.all.size + view->joint.founded.size;
     for (uint32_t i = 0; i < view->n_feeds; i++) {
         const struct feed_view *feed = &view->feeds[i];
         struct chosen_feed *chosen = &choice->feeds[i];

@@ -30,7 +30,7 @@ static bool may_list(const struct anchor_view *view, uint32_t proposer,
 {
     const struct feed_view *feed = find_feed(view, &listed->id);
 
-    if (feed == NULL || feed->is_retired)
+    if (feed == NULL || feed->is_retired || feed->is_premature)
         return false;
     if ((listed->flags & ANCHORED_CLOSED) != 0 &&
         (feed->fork_at == 0 ||
@@ -87,6 +87,8 @@ static const char *find_flaw(const struct anchor_view *view, const struct anchor
         return "it is for another version of the rules";
     if (!span_eq(cut->validators, view->validators))
         return "it names other validators";
+    if (!joint_spaces_eq(&proposal->joint, &view->joint))
+        return "it names other joint namespaces";
     if (!is_timely(view, proposal->anchor->time_ms))
         return "its time is far from this node's clock";
     if (cut->horizon_ms < horizon_lowest_ms(&facts) ||

@@ -13,6 +13,7 @@ struct anchor_proposal {
     const struct payload_ObservationsAnchored *anchor;
     const struct wire_feed_cut *cut; /* restored, unless records are missing */
     bool is_sealed;
+    struct joint_spaces joint;
     uint32_t proposer;
     uint64_t came_ms;
     uint64_t lacking;     /* an author whose records in the cut are not all here; 0: none */

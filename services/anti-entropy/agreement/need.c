@@ -9,6 +9,8 @@
 #define SHORT_DUTY 8u
 /* A request for a proof does not wait for this. */
 #define PRUNED_GAP_MS 30000u
+/* In this time, the records from before a hand-over reach the proposer. */
+#define SWITCH_DELAY_MS 1000u
 #define DOUBLINGS_MAX 16u
 
 static bool has_rested(const struct anchor_view *view, uint64_t gap_ms)
@@ -35,6 +37,12 @@ static bool needs_room(const struct anchor_view *view)
         return false;
     return view->base->number == 0 ||
            (view->drops_history && own_bytes > view->history_bytes_max / 8);
+}
+
+static bool needs_switch(const struct anchor_view *view)
+{
+    return view->is_current && view->seals && view->now_ms >= view->joint_ms + SWITCH_DELAY_MS &&
+           !span_eq(space_set_span(&view->joint.all), space_set_span(&view->base_joint));
 }
 
 static bool needs_proofs(const struct anchor_view *view)
@@ -102,6 +110,10 @@ enum anchor_reason need_of_anchor(struct anchor_need *need, const struct anchor_
         return ANCHOR_FOR_REQUEST;
     if (has_fork)
         return ANCHOR_FOR_FORK;
+    if (needs_switch(view))
+        return ANCHOR_FOR_SWITCH;
+    if (has_news && view->has_dispute && has_rested(view, short_gap_ms(view)))
+        return ANCHOR_FOR_DISPUTE;
     if (needs_room(view))
         return ANCHOR_FOR_ROOM;
     if (choice_may_retire(view))

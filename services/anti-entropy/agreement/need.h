@@ -15,6 +15,8 @@ enum anchor_reason {
     ANCHOR_FOR_EXPIRY,
     ANCHOR_FOR_REQUEST,
     ANCHOR_FOR_FORK,
+    ANCHOR_FOR_SWITCH,  /* a namespace has become joint, or has ceased to be */
+    ANCHOR_FOR_DISPUTE, /* about the origin of a key */
     ANCHOR_FOR_ROOM,
     ANCHOR_FOR_RETIREMENT,
     ANCHOR_FOR_PROOFS, /* the newest anchor is pruned, or has an open cut under the rules 5 */

@@ -8,6 +8,7 @@
 #define APM2_ANTI_ENTROPY_VIEW_H
 
 #include "common/pure/observe/cut.h"
+#include "common/pure/observe/space_set.h"
 
 /* How long a node waits for records that an anchor or a proposal names. */
 #define RECORDS_WAIT_MS 5000u
@@ -27,7 +28,8 @@ struct feed_view {
     bool is_telemetry;
     bool is_matched; /* the records here continue the anchored ones */
     bool is_closed, is_retired;
-    bool has_news; /* records that the next anchor can take */
+    bool is_premature; /* its namespace does not exist yet */
+    bool has_news;     /* records that the next anchor can take */
 };
 
 struct anchor_view {
@@ -41,6 +43,8 @@ struct anchor_view {
     const struct key *signers;
     const struct feed_keys *feed_keys;
     bool seals; /* the rules demand sealed cuts */
+    struct joint_spaces joint;
+    uint64_t joint_ms; /* when this node learned of their last change */
     uint64_t cut_bytes_max;
     uint64_t interval_ms;       /* anchor_interval */
     uint64_t patience_ms;       /* observation_horizon */
@@ -55,12 +59,14 @@ struct anchor_view {
     /* The merged state. */
     const struct wire_feed_manifest *base;
     struct hash base_id;
+    struct space_set base_joint;
     bool is_current;        /* the next anchor may build on the base */
     uint64_t adopted_ms;    /* when the base was adopted or loaded */
     uint64_t draft_ms;      /* how long it last took to compute an anchor's state */
     uint64_t next_draft_ms; /* an estimate of that from the unanchored records */
     uint64_t expiry_ms; /* the horizon from which something can be forgotten; UINT64_MAX: nothing */
     bool is_short_of_room;
+    bool has_dispute; /* this node may count a key's totals for another author than the others do */
     uint32_t n_feeds;
     const struct feed_view *feeds; /* by id */
 

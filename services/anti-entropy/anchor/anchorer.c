@@ -18,7 +18,10 @@ static void examine_base(struct anchorer *anchorer)
     if (hash_eq(&anchorer->examined_base, &state->base.id))
         return;
     struct cache base = {.tables = state->tables, .layer = LAYER_BASE};
-    anchorer->is_base_converted = merge_is_converted(&(struct merge){.map = cache_map(&base)});
+    struct merge merge = {.map = cache_map(&base)};
+    anchorer->is_base_converted = merge_is_converted(&merge);
+    merge_load_joint(&merge);
+    anchorer->base_joint = merge.joint;
     cache_forget(&base);
     if (tables_are_good(state->tables))
         anchorer->examined_base = state->base.id;
@@ -40,6 +43,8 @@ static struct anchor_view view_without_feeds(const struct anchorer *anchorer)
         .signers = config->signers,
         .feed_keys = &config->feed_keys,
         .seals = config->rules >= RULES_LAWFUL_MERGE || anchorer->is_base_converted,
+        .joint = state->joint,
+        .joint_ms = state->joint_ms,
         .cut_bytes_max = config->cut_bytes_max,
         .interval_ms = config->interval_ms,
         .patience_ms = config->horizon_ms,
@@ -51,12 +56,14 @@ static struct anchor_view view_without_feeds(const struct anchorer *anchorer)
         .is_ledger_pruned = follower->is_pruned,
         .base = &state->base.is,
         .base_id = state->base.id,
+        .base_joint = anchorer->base_joint,
         .is_current = follower_is_current(follower),
         .adopted_ms = state->adopted_ms,
         .draft_ms = state->draft_ms,
         .next_draft_ms = state->unanchored_ms,
         .expiry_ms = state->expiry_ms,
         .is_short_of_room = state->is_short_of_room,
+        .has_dispute = state->slicer.merge.has_dispute,
         .do_all_answer = follower_hears_all(follower),
     };
 }
@@ -81,6 +88,7 @@ static struct anchor_view view_of(struct anchorer *anchorer)
             .is_telemetry = feed->is_telemetry,
             .is_matched = feed->is_matched,
             .is_retired = feed->is_retired,
+            .is_premature = feed->is_premature,
             .head = span_of(feed->head, feed->head_size),
             .unanchored_bytes = feed->merged_room,
             .is_closed = (feed->flags & ANCHORED_CLOSED) != 0,
@@ -126,8 +134,14 @@ static void judge(struct anchorer *anchorer, const struct anchor_view *view, uin
 
 static void propose(struct anchorer *anchorer, const struct anchor_view *view, enum horizon_aim aim)
 {
-    const struct own_proposal own =
-        anchor_propose(anchorer->state, view, &anchorer->round.setbacks, aim, &anchorer->own);
+    const struct setbacks *setbacks = &anchorer->round.setbacks;
+    struct own_proposal own = anchor_propose(anchorer->state, view, setbacks, aim, &anchorer->own);
+
+    /* The others would not sign it (see anchor_examine). */
+    if (own.is_made && own.is_unanimous && anchorer->state->has_draft_cut_short) {
+        const struct anchor_view later = view_of(anchorer);
+        own = anchor_propose(anchorer->state, &later, setbacks, HORIZON_BY_QUORUM, &anchorer->own);
+    }
     const struct anchor_view after = view_without_feeds(anchorer);
 
     round_proposed(&anchorer->round, &after, &own);

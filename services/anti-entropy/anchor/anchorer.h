@@ -18,6 +18,7 @@ struct anchorer {
     struct anchor_round round;
     uint64_t n_adopted; /* by the state, at the last turn */
     struct hash examined_base;
+    struct space_set base_joint;
     bool is_base_converted; /* that one has the form of the rules 5 */
     uint64_t due_ms;        /* since when this node needs or lacks a newer anchor; 0: it does not */
     struct anchor_copy own, proposals[VALIDATORS_MAX];

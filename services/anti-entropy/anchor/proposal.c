@@ -79,8 +79,12 @@ static bool write_cut(struct merged_state *state, const struct anchor_view *view
         view->base_id, 0, view->validators, {.n = listing->n, .items = listing->open.items}};
     const struct horizon_choice horizon =
         choice_of_horizon(view_horizon_facts(view, own_left_ms(state, view, &cut)), aim);
-    const struct wire_sealed_cut sealed = {
-        cut.base, horizon.ms, cut.validators, {.n = listing->n, .items = listing->sealed.items}};
+    const struct wire_sealed_cut sealed = {cut.base,
+                                           horizon.ms,
+                                           cut.validators,
+                                           {.n = listing->n, .items = listing->sealed.items},
+                                           space_set_span(&view->joint.all),
+                                           space_set_span(&view->joint.founded)};
     cut.horizon_ms = horizon.ms;
     buf_init(ret_bytes, FRAME_BYTES_MAX);
     if (view->seals)
@@ -138,6 +142,7 @@ struct anchor_judgement anchor_examine(struct merged_state *state, const struct 
     struct anchor_proposal proposal = {.anchor = &anchor->is,
                                        .cut = &anchor->cut,
                                        .is_sealed = anchor->is_sealed,
+                                       .joint = anchor->joint,
                                        .proposer = proposer,
                                        .came_ms = anchor->came_ms};
     uint64_t author = 0;
@@ -146,10 +151,17 @@ struct anchor_judgement anchor_examine(struct merged_state *state, const struct 
     if (proposal.lacking == 0)
         proposal.own_left_ms = own_left_ms(state, view, &anchor->cut);
     const struct anchor_judgement judgement = judge_anchor(view, &proposal);
-    if (judgement.verdict != ANCHOR_GOOD || draft_confirms(state, anchor, &author))
+    if (judgement.verdict != ANCHOR_GOOD)
         return judgement;
-    return (struct anchor_judgement){ANCHOR_BAD,
-                                     author != 0 ? "a feed has other records here"
-                                                 : "its state is not that of its records",
-                                     author};
+    if (!draft_confirms(state, anchor, &author))
+        return (struct anchor_judgement){ANCHOR_BAD,
+                                         author != 0 ? "a feed has other records here"
+                                                     : "its state is not that of its records",
+                                         author};
+    /* All validators together move the horizon by days, as after a split. The reports from that
+     * split first need the time to be endorsed. */
+    if (anchor->is.unanimous != 0 && state->has_draft_cut_short)
+        return (struct anchor_judgement){ANCHOR_BAD,
+                                         "its horizon ends reports that await witnesses", 0};
+    return judgement;
 }

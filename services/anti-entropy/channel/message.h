@@ -6,6 +6,7 @@
 #ifndef APM2_ANTI_ENTROPY_MESSAGE_H
 #define APM2_ANTI_ENTROPY_MESSAGE_H
 
+#include "common/pure/observe/space_set.h"
 #include "services/anti-entropy/core/exchange.h"
 
 #define WORKER_SCHEMAS_MAX 256u
@@ -20,6 +21,7 @@ struct worker_config {
     uint32_t n_founders;
     struct key signers[VALIDATORS_MAX];
     struct feed_keys feed_keys; /* present and former ones */
+    struct space_set spaces;    /* of the ledger; empty before the rules 5 */
     uint32_t n_schemas;
     struct hash schemas[WORKER_SCHEMAS_MAX];
     uint64_t cut_bytes_max;

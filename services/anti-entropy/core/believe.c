@@ -29,7 +29,7 @@ static void check_fork(struct exchange *exchange, struct feed *feed,
 {
     if (feed->is_damaged || feed->is_frozen || feed->durable.fork_at != 0 ||
         head->size <= feed->anchored.tree.n || !is_other_history(feed, head) ||
-        !exchange_has_room(exchange))
+        !exchange_can_act(exchange))
         return;
     feed_mark_fork(&exchange->feeds, feed, head->size);
     struct exchange_action *action = exchange_do(exchange, EXCHANGE_DO_FORK, 0);
@@ -43,7 +43,7 @@ static void check_fork(struct exchange *exchange, struct feed *feed,
 static void check_own(struct exchange *exchange, struct feed *feed,
                       const struct wire_feed_head *head)
 {
-    if (!feed->is_own || head->size <= feed->edge.tree.n || !exchange_has_room(exchange))
+    if (!feed->is_own || head->size <= feed->edge.tree.n || !exchange_can_act(exchange))
         return;
     feed->is_own = false;
     struct exchange_action *action = exchange_do(exchange, EXCHANGE_DO_SEAL, 0);
@@ -145,7 +145,7 @@ bool believe_is_share_full(struct exchange *exchange, struct feed *feed)
          (share == SHARE_TELEMETRY &&
           feeds_load_of(&exchange->feeds, name.author).state_bytes / STATE_SHARES_MAX >= max));
 
-    if (is_beyond && !feed->is_beyond_share && exchange_has_room(exchange)) {
+    if (is_beyond && !feed->is_beyond_share && exchange_can_act(exchange)) {
         exchange_do(exchange, EXCHANGE_DO_REFUSE, 0)->feed = feed;
         feed->is_beyond_share = true;
     }

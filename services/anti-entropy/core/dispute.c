@@ -56,7 +56,7 @@ enum dispute_verdict dispute_take(struct exchange *exchange, struct dispute *dis
         return DISPUTE_OPEN;
     if (!dispute->is_other)
         return DISPUTE_LIE; /* so the records that came first were not the author's */
-    if (feed->durable.fork_at == 0 && exchange_has_room(exchange)) {
+    if (feed->durable.fork_at == 0 && exchange_can_act(exchange)) {
         feed_mark_fork(&exchange->feeds, feed, dispute->size);
         struct exchange_action *action = exchange_do(exchange, EXCHANGE_DO_FORK, 0);
         action->feed = feed;

@@ -40,7 +40,7 @@ struct exchange_action *exchange_do(struct exchange *exchange, enum exchange_act
     return action;
 }
 
-bool exchange_has_room(const struct exchange *exchange)
+bool exchange_can_act(const struct exchange *exchange)
 {
     return exchange->actions->n < ACTIONS_ABOUT_FEEDS_MAX;
 }

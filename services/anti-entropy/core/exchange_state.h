@@ -14,7 +14,7 @@
 struct exchange_action *exchange_do(struct exchange *exchange, enum exchange_action_kind kind,
                                     uint32_t peer);
 /* An action about a feed; false: none fits any more, so the cause must wait. */
-bool exchange_has_room(const struct exchange *exchange);
+bool exchange_can_act(const struct exchange *exchange);
 void exchange_accuse(struct exchange *exchange, uint32_t peer, enum strike_reason reason,
                      const char *what);
 /* All that this peer has is known: among it, what it has of this node's own feeds. */

@@ -26,9 +26,14 @@ void worker_link_pass(struct worker_link *link, uint32_t from, struct span frame
                       &(struct to_worker){.kind = TO_WORKER_PEER, .peer = {from, frame}});
 }
 
-static void on_consensus(void *link, struct span frame)
+static void on_consensus(void *context, struct span frame)
 {
-    channel_to_worker(((struct worker_link *)link)->channel,
+    struct worker_link *link = context;
+    struct wire_joint_news news;
+
+    if (wire_decode_as(WIRE_joint_news, frame, &news) == WIRE_OK)
+        link->roster->joint = space_set_of(news.joint);
+    channel_to_worker(link->channel,
                       &(struct to_worker){.kind = TO_WORKER_CONSENSUS, .consensus = frame});
 }
 
@@ -77,6 +82,8 @@ static void tell_config(struct worker_link *link)
                  mark_of(log_text(genesis->cards[config->n_founders].id)));
     for (; config->n_schemas < genesis->n_schemas; config->n_schemas++)
         config->schemas[config->n_schemas] = genesis->schemas[config->n_schemas].digest;
+    for (uint32_t i = 0; config->rules >= RULES_JOINT && i < link->roster->ledgers->n; i++)
+        space_set_add(&config->spaces, log_text(link->roster->ledgers->heads[i].space));
     read_settings(link, config);
     const struct span bytes = span_of(config, sizeof(*config));
     if (!span_eq(bytes, span_of(&link->config, bytes.size))) {

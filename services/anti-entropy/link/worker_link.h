@@ -12,7 +12,7 @@
 struct worker_link {
     /* Borrowed. */
     struct service_env *env;
-    const struct feed_roster *roster;
+    struct feed_roster *roster;
     struct data_peers *peers;
     struct feed_store *store;
     struct channel *channel;

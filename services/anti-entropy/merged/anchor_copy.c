@@ -37,6 +37,8 @@ static bool take_cut(struct anchor_copy *copy, struct span bytes)
     copy->cut = (struct wire_feed_cut){
         .base = sealed.base, .horizon_ms = sealed.horizon_ms, .validators = sealed.validators};
     copy->sealed_feeds = sealed.feeds;
+    copy->joint =
+        (struct joint_spaces){space_set_of(sealed.joint), space_set_of(sealed.founded_joint)};
     return true;
 }
 

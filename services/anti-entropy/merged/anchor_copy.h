@@ -7,6 +7,7 @@
 #include "common/platform/os/buf.h"
 #include "common/pure/event/approval.h"
 #include "common/pure/observe/cut.h"
+#include "common/pure/observe/space_set.h"
 
 struct manifest {
     struct buf bytes;
@@ -20,6 +21,7 @@ struct anchor_copy {
     struct payload_ObservationsAnchored is;
     struct wire_feed_cut cut; /* a sealed one has no feeds until cut_lacks() has restored them */
     struct blobs sealed_feeds;
+    struct joint_spaces joint;
     struct buf restored;
     bool is_sealed; /* the cut in the payload names no namespaces, so rules 5 apply */
     struct hash content;

@@ -100,7 +100,7 @@ bool awaited_merge(struct merged_state *state, const struct awaited *awaited)
     }
     if (state->released.size == 0)
         live_release(state);
-    return true;
+    return !state->is_restoring || !space_set_has(&state->slicer.merge.ever_joint, awaited->space);
 }
 
 struct tenant_backlog awaited_of_tenant(const struct merged_state *state, struct span space,

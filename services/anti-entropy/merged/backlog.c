@@ -176,7 +176,7 @@ bool backlog_restart(struct backlog *backlog, struct feed_jobs *feed, uint64_t a
     return has_all;
 }
 
-void backlog_drop(struct backlog *backlog, struct feed_jobs *feed)
+void backlog_drop_feed(struct backlog *backlog, struct feed_jobs *feed)
 {
     (void)backlog_restart(backlog, feed, UINT64_MAX);
 }

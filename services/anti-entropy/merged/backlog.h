@@ -67,7 +67,7 @@ void backlog_end_turn(struct backlog *backlog, struct merge_queue *queue, uint32
 /* Queues all jobs above `after` anew. If some of them are forgotten, drops all and returns false.
  */
 bool backlog_restart(struct backlog *backlog, struct feed_jobs *feed, uint64_t after);
-void backlog_drop(struct backlog *backlog, struct feed_jobs *feed);
+void backlog_drop_feed(struct backlog *backlog, struct feed_jobs *feed);
 
 /* The ids from `first` to `last`, and with `is_prefix` also those that begin with `last`. */
 struct id_range {

@@ -43,9 +43,11 @@ static void read_feeds(struct merged_state *state, bool was_computed)
 {
     struct anchored anchored;
     struct span bytes;
+    bool awaits_history = false;
 
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         struct merged_feed *feed = state->feeds[i];
+        awaits_history |= feed->is_telemetry && feed->size < feed->anchored_size;
         feed->anchored = span_of(NULL, 0);
         feed->anchored_size = feed->flags = 0;
         feed->is_matched &= was_computed;
@@ -61,7 +63,10 @@ static void read_feeds(struct merged_state *state, bool was_computed)
         feed->flags = anchored.flags;
         feed->is_matched &= feed->size >= feed->anchored_size;
     }
-    state->adopted_ms = state->progress_ms = merged_now_ms(state);
+    state->adopted_ms = merged_now_ms(state);
+    /* Frequent anchors must not keep this node waiting for history that the others have dropped. */
+    if (!awaits_history || !state->is_loaded)
+        state->progress_ms = state->adopted_ms;
     state->align_ms = 0;
 }
 
@@ -83,7 +88,8 @@ static bool sample_expiry(void *context, const struct table_row *row,
 /* A sample can miss the oldest entry, which only makes that one stay a little longer. */
 static void find_expiry(struct merged_state *state)
 {
-    static const uint8_t ranges[] = {RANGE_KEPT, RANGE_LATE, RANGE_TOMBSTONE, RANGE_WAITING};
+    static const uint8_t ranges[] = {RANGE_KEPT, RANGE_LATE, RANGE_PENDING, RANGE_TOMBSTONE,
+                                     RANGE_WAITING};
     struct cache base = {.tables = state->tables, .layer = LAYER_BASE};
     struct expiry_sample sample = {UINT64_MAX, 0};
 
@@ -164,8 +170,9 @@ static void renew_live(struct merged_state *state, bool keeps_feeds, bool is_as_
         feed->told = feed->merged;
         is_as_shown &= (feed->flags & ANCHORED_CLOSED) == 0 || feed->read == feed->anchored_size;
     }
+    const struct space_set joint = state->slicer.merge.joint;
     live_load(state, keeps_feeds);
-    if (is_as_shown)
+    if (is_as_shown && span_eq(space_set_span(&joint), space_set_span(&state->slicer.merge.joint)))
         tell_finals(state);
     else
         state->host.changed(state->host.context, span_of(NULL, 0));

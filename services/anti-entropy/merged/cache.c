@@ -20,6 +20,7 @@
 struct cache_cell {
     struct cache_cell *next, *next_dirty, *next_expected;
     bool is_dirty, is_in_layer;
+    bool is_stored; /* in this layer or below it */
     uint64_t hash;
     uint64_t told_until_slice;
     uint8_t *bytes;
@@ -96,6 +97,7 @@ static bool is_intact(struct cache *cache, const struct table_row *row)
 static void fill(struct cache *cache, struct cache_cell *cell, const struct table_row *row)
 {
     cell->is_in_layer = row->number == cache->layer;
+    cell->is_stored = true;
     if (!is_intact(cache, row) || row->bytes.size == 0)
         return;
     cell->size = row->bytes.size;
@@ -219,8 +221,21 @@ static void count_new_rows(struct cache *cache)
         cache_put(cache, span_of(census, 1), &(struct wire_state_entry){.count = cache->n_rows});
 }
 
+/* An entry that has come and gone since the last flush, like most pending reports, needs no row. */
+static void skip_transient(struct cache *cache)
+{
+    for (struct cache_cell **link = &cache->dirty, *cell; (cell = *link) != NULL;) {
+        cell->is_dirty = cell->size > 0 || cell->is_stored;
+        if (cell->is_dirty)
+            link = &cell->next_dirty;
+        else
+            *link = cell->next_dirty;
+    }
+}
+
 void cache_flush(struct cache *cache)
 {
+    skip_transient(cache);
     count_new_rows(cache);
     cache->has_unwritten_match = false;
     while (cache->dirty != NULL) {
@@ -238,7 +253,7 @@ void cache_flush(struct cache *cache)
                                          0};
             cache->touched[rows[n++].bucket] = true;
             size += bytes.size;
-            cell->is_in_layer = true;
+            cell->is_in_layer = cell->is_stored = true;
             cell->is_dirty = false;
         }
         tables_put(cache->tables, cache->layer, rows, n);

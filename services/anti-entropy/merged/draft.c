@@ -145,6 +145,7 @@ static void finish(struct drafting *self)
 
     if (self->slicer.merge.is_lawful)
         draft_records_release(self->state, &self->slicer);
+    merge_switch_joint(&self->slicer.merge, &anchor->joint.all);
     merge_expire(&self->slicer.merge, next.horizon_ms);
     cache_flush(&state->draft);
     tables_commit(state->tables);
@@ -169,6 +170,7 @@ static bool begin(struct drafting *self)
     merge->now_ms = anchor->is.time_ms;
     merge->validators[1] = anchor->cut.validators;
     self->state->draft.is_lawful = anchor->is_sealed;
+    merge_found_joint(merge, &anchor->joint.founded);
     if (merge->is_lawful)
         return anchor->is_sealed;
     if (anchor->is_sealed)
@@ -204,6 +206,7 @@ bool draft_make(struct merged_state *state, const struct anchor_copy *anchor, ui
     for (uint32_t i = 0; i < ENTRY_BUCKETS; i++)
         state->damaged[i] |= state->draft.damaged_base[i];
     state->n_drafted_late = self->slicer.merge.n_late;
+    state->has_draft_cut_short = self->slicer.merge.has_cut_short;
     state->draft_ms = merged_now_ms(state) - began_ms;
     while (self->n_feeds > 0)
         buf_release(&self->feeds[--self->n_feeds]);

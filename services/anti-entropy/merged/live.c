@@ -7,6 +7,7 @@
 #include "common/pure/governance/rules.h"
 #include "common/pure/observe/claim.h"
 #include "common/pure/observe/merge_upkeep.h"
+#include "common/pure/observe/pending.h"
 #include "services/anti-entropy/merged/conflicts.h"
 
 /* Changes of the same rows within this time are written once. A read writes them at once. */
@@ -238,8 +239,21 @@ uint32_t live_merge_queue(struct merged_state *state, struct merge_queue *queue)
     return n_done < n ? SLICE_WORK : work;
 }
 
+static void restore(struct merged_state *state)
+{
+    struct merge *merge = begin_slice(state, true);
+
+    merge->budget = SLICE_WORK;
+    state->is_restoring = !pending_show_own(merge, &state->restored);
+    end_slice(state);
+}
+
 void live_release(struct merged_state *state)
 {
+    if (state->is_restoring) {
+        restore(state);
+        return;
+    }
     if (state->released.size == 0 && merged_wall_ms(state) < state->slicer.merge.due_ms)
         return;
     struct merge *merge = begin_slice(state, false);
@@ -270,7 +284,7 @@ bool live_step(struct merged_state *state)
     }
     if (next != NULL)
         (void)live_merge_queue(state, next);
-    if (next != NULL || state->released.size > 0 ||
+    if (next != NULL || state->released.size > 0 || state->is_restoring ||
         (state->merge_ms != 0 && now_ms >= state->merge_ms))
         return true;
     if (now_ms >= state->written_ms + WRITE_DELAY_MS)
@@ -305,7 +319,7 @@ static void open_layer(struct merged_state *state)
     state->live.context = state->host.context;
     merged_begin_slicer(state, &state->live, &state->slicer);
     state->slicer.merge.context = state;
-    state->released.size = 0;
+    state->released.size = state->restored.size = 0;
 }
 
 /* The next anchor converts the anchored state. The live state does not wait for that. */
@@ -314,10 +328,17 @@ static void convert(struct merged_state *state)
     if (state->base.is.number > 0)
         LOG_INFO("observations_converting", F_U64("rules", RULES_LAWFUL_MERGE),
                  F_STR("meaning", "reads and reports wait until this node has done it"));
-    tables_clear(state->tables, LAYER_LIVE);
-    open_layer(state);
     state->live.is_lawful = true;
     merge_convert(begin_slice(state, true));
+}
+
+static void take_new_rules(struct merged_state *state)
+{
+    tables_clear(state->tables, LAYER_LIVE);
+    open_layer(state);
+    if (!state->slicer.merge.is_lawful)
+        convert(state);
+    merge_found_joint(&state->slicer.merge, &state->joint.founded);
     commit(state);
 }
 
@@ -332,23 +353,28 @@ void live_load(struct merged_state *state, bool keeps_backlog)
         struct merged_feed *feed = state->feeds[i];
         feed->shown = state->is_loaded && feed->shown <= feed->read ? feed->read : feed->size;
         if (!keeps_backlog || !merged_has_news(feed))
-            backlog_drop(&state->backlog, &feed->jobs);
+            backlog_drop_feed(&state->backlog, &feed->jobs);
         if (!backlog_restart(&state->backlog, &feed->jobs, feed->anchored_size))
             feed->read = feed->anchored_size;
         feed->merged = feed->anchored_size;
         feed->merged_room = feed->own_merged = feed->stuck_until_ms = 0;
     }
     open_layer(state);
-    if (live_needs_conversion(state))
-        convert(state);
+    if (live_has_old_rules(state))
+        take_new_rules(state);
+    state->is_restoring = state->slicer.merge.has_pending = state->slicer.merge.ever_joint.size > 0;
     cache_scan(&state->live, span_of(range, 1), span_of(range + 1, 1), load_position, state);
     state->merge_ms = 1;
     state->is_changing = false;
 }
 
-bool live_needs_conversion(const struct merged_state *state)
+bool live_has_old_rules(const struct merged_state *state)
 {
-    return state->config.rules >= RULES_LAWFUL_MERGE && !state->slicer.merge.is_lawful;
+    struct space_set known = state->slicer.merge.ever_joint;
+
+    return state->config.rules >= RULES_LAWFUL_MERGE &&
+           (!state->slicer.merge.is_lawful ||
+            space_set_unite(&known, space_set_span(&state->joint.founded)));
 }
 
 void live_rebuild(struct merged_state *state)

@@ -14,8 +14,8 @@
 void live_load(struct merged_state *state, bool keeps_backlog);
 /* The live state is made again from the records. */
 void live_rebuild(struct merged_state *state);
-/* True if the rules 5 have come into force since live_load. */
-bool live_needs_conversion(const struct merged_state *state);
+/* True if the rules 5 have come into force, or a joint namespace was founded, since live_load. */
+bool live_has_old_rules(const struct merged_state *state);
 /* Does one slice of the work that is due. Returns true if more is due. */
 bool live_step(struct merged_state *state);
 

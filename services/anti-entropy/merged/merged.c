@@ -48,6 +48,7 @@ void merged_begin_slicer(struct merged_state *state, struct cache *cache, struct
                                        .node_horizon_ms = state->base.is.node_horizon_ms,
                                        .validators = {state->base.is.validators}};
     cache->is_lawful = ret_slicer->merge.is_lawful = merge_is_converted(&ret_slicer->merge);
+    merge_load_joint(&ret_slicer->merge);
     memset(ret_slicer->recent, 0, sizeof(ret_slicer->recent));
 }
 
@@ -106,6 +107,21 @@ struct merged_feed *merged_find(const struct merged_state *state, const struct h
     return at < state->n_feeds && hash_eq(&state->feeds[at]->id, id) ? state->feeds[at] : NULL;
 }
 
+/* Otherwise a liar could anchor values in a joint namespace before that is created. */
+static void check_space(const struct worker_config *config, struct merged_feed *feed)
+{
+    feed->is_premature =
+        feed->is_telemetry && config->spaces.size > 0 &&
+        !space_set_has(&config->spaces, span_of(feed->space_name, strlen(feed->space_name)));
+}
+
+void merged_take_config(struct merged_state *state, const struct worker_config *config)
+{
+    state->config = *config;
+    for (uint32_t i = 0; i < state->n_feeds; i++)
+        check_space(config, state->feeds[i]);
+}
+
 struct merged_feed *merged_feed(struct merged_state *state, const struct wire_feed_head *head)
 {
     const struct feed_name name = feed_head_name(head);
@@ -122,6 +138,7 @@ struct merged_feed *merged_feed(struct merged_state *state, const struct wire_fe
                                  .incarnation = name.incarnation,
                                  .is_telemetry = feed_share_of(name.space) == SHARE_TELEMETRY};
     MUST(span_to_text(name.space, feed->space_name, sizeof(feed->space_name)));
+    check_space(&state->config, feed);
     for (uint32_t i = state->n_feeds++; i > at; i--)
         state->feeds[i] = state->feeds[i - 1];
     state->feeds[at] = feed;
@@ -164,8 +181,8 @@ void merged_take_feed(struct merged_state *state, const struct durable_feed *dur
 
 bool merged_has_news(const struct merged_feed *feed)
 {
-    return feed->is_matched && !feed->is_retired && (feed->flags & ANCHORED_CLOSED) == 0 &&
-           feed->size > feed->anchored_size;
+    return feed->is_matched && !feed->is_retired && !feed->is_premature &&
+           (feed->flags & ANCHORED_CLOSED) == 0 && feed->size > feed->anchored_size;
 }
 
 struct table_rows merged_records(struct merged_state *state, const struct hash *feed,
@@ -189,7 +206,7 @@ void merged_release(struct merged_state *state)
     buf_release(&state->drafted.bytes);
     buf_release(&state->finals);
     while (state->n_feeds > 0) {
-        backlog_drop(&state->backlog, &state->feeds[--state->n_feeds]->jobs);
+        backlog_drop_feed(&state->backlog, &state->feeds[--state->n_feeds]->jobs);
         free(state->feeds[state->n_feeds]);
     }
     cache_forget(&state->live);

@@ -36,6 +36,7 @@ struct merged_feed {
     char space_name[ID_BYTES_MAX + 1];
     uint64_t incarnation;
     bool is_telemetry;
+    bool is_premature; /* its namespace does not exist yet, so its records wait */
     /* As the exchange has it. */
     uint64_t size, fork_at, forked_ms;
     struct hash root;
@@ -65,6 +66,8 @@ struct merged_state {
     struct tables *tables;
     struct worker_config config;
     bool is_loaded;
+    struct joint_spaces joint; /* as the ledger has them */
+    uint64_t joint_ms;         /* when they last changed */
     uint32_t n_feeds;
     struct merged_feed *feeds[2 * FEEDS_MAX]; /* by id */
     struct manifest base;
@@ -77,6 +80,8 @@ struct merged_state {
     struct backlog backlog;
     struct verified_reports verified;
     struct entry_key released; /* for merge_release */
+    struct entry_key restored; /* for pending_show_own */
+    bool is_restoring;         /* that has not ended since the live state was loaded */
     struct tenant_hint {
         struct key key;
         uint64_t tenant;
@@ -96,6 +101,7 @@ struct merged_state {
     struct hash drafted_content;       /* of the anchor that DRAFT holds; zero: none */
     struct buf finals;                 /* keys of the once: values in it, each behind its size */
     uint64_t draft_ms, n_drafted_late; /* how long it took, and what it voided */
+    bool has_draft_cut_short;          /* as in struct merge */
 
     uint64_t expiry_ms; /* the horizon from which something can be forgotten; UINT64_MAX: nothing */
     bool is_short_of_room; /* since the last anchor, a write was refused for a quota or the share */
@@ -124,6 +130,7 @@ void merged_strike(struct merged_state *state, uint32_t peer, const char *what);
 struct merged_feed *merged_find(const struct merged_state *state, const struct hash *id);
 /* Known or new. NULL: there are too many. */
 struct merged_feed *merged_feed(struct merged_state *state, const struct wire_feed_head *head);
+void merged_take_config(struct merged_state *state, const struct worker_config *config);
 void merged_take_feed(struct merged_state *state, const struct durable_feed *durable);
 /* True if the feed has records that a later anchor can take. */
 bool merged_has_news(const struct merged_feed *feed);

@@ -2,6 +2,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/observe/witness.h"
 
 /* For a report's signature and claim. */
 #define REPORT_WORK 2
@@ -74,7 +75,8 @@ static bool merge_carried(struct slicer *slicer, struct decoded_record *decoded,
 
     if (!slicer->merge.is_lawful && carried_needs_rules_5(carried))
         return true;
-    skip_merged_items(slicer, &carried->id, progress);
+    if (!witness_applies(&slicer->merge, carried))
+        skip_merged_items(slicer, &carried->id, progress);
     if (progress->index == 0 &&
         !slice_verify(slicer->verified, &slicer->config->chain, &carried->id, &carried->report)) {
         decoded->kind = DECODED_FORGED;
@@ -83,7 +85,7 @@ static bool merge_carried(struct slicer *slicer, struct decoded_record *decoded,
     const bool is_done = merge_report(&slicer->merge, &decoded->record, carried, progress);
     /* An anchor's bytes must not depend on where its slices end. */
     if ((is_done || slicer->merge.anchor == 0) && !carried->summary.removes &&
-        !progress->has_waiting)
+        !progress->has_waiting && progress->verdict.effect != COPY_IS_PASSED)
         slicer->recent[place_of(&carried->id)] =
             (struct recent_report){carried->id, (uint32_t)progress->cursor, progress->index};
     return is_done;

@@ -39,7 +39,8 @@ struct slicer {
 
     struct merge merge; /* whose map is a cache */
     /* How far some copy of each recent report is merged. Another copy goes on from there, unless it
-     * is a witness of removals. Under the rules 4, what this skips shows in the anchored bytes. */
+     * is a witness of removals, or in a joint namespace. Under the rules 4, what this skips shows
+     * in the anchored bytes. */
     struct recent_report {
         struct hash id;
         uint32_t cursor, index;

@@ -7,11 +7,13 @@
 #include "common/platform/keys/membership.h"
 #include "common/pure/feed/feed.h"
 #include "common/pure/ledger/ledger.h"
+#include "common/pure/observe/space_set.h"
 
 struct feed_roster {
     struct genesis *genesis;
     struct ledger *ledgers;         /* the names of all namespaces; nothing else in it is used */
     struct membership_view members; /* in force; this node itself may stand behind them */
+    struct space_set joint;         /* the joint namespaces, as consensus last told them */
     uint32_t self;
     struct sign_pair feed_key;
 };

@@ -4,6 +4,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
+#include "common/pure/observe/witness.h"
 #include "services/anti-entropy/merged/awaited.h"
 #include "services/anti-entropy/merged/live.h"
 #include "services/anti-entropy/requests/room.h"
@@ -43,6 +44,12 @@ static enum apm_err delay(struct admission *self, enum request_step step, const 
 
 /* ---- the report itself, which is checked once ---- */
 
+static bool is_endorsement(const struct admission *self)
+{
+    return span_eq(self->request->relay.route, REPORT_ROUTE_OF_ENDORSEMENT);
+}
+
+/* A report that another validator has carried may have been cut off for long. */
 static enum apm_err check_stamp(struct admission *self)
 {
     const uint64_t now_ms = clock_wall_ms(), stamp_ms = feed_hlc_ms(self->report->stamp);
@@ -52,7 +59,8 @@ static enum apm_err check_stamp(struct admission *self)
                        "the report is stamped %" PRIu64
                        " s ahead of the node's clock: set the clocks right",
                        (stamp_ms - now_ms) / 1000);
-    if (stamp_ms + REPORT_AGE_MAX_MS >= now_ms && stamp_ms >= self->state->base.is.horizon_ms)
+    if ((stamp_ms + REPORT_AGE_MAX_MS >= now_ms || is_endorsement(self)) &&
+        stamp_ms >= self->state->base.is.horizon_ms)
         return APM_OK;
     if (self->state->base.is.horizon_ms > now_ms)
         anchorer_want(self->admitter->anchorer, clock_mono_ms() + REPORT_AGE_MAX_MS);
@@ -80,6 +88,12 @@ static enum apm_err check_report(struct admission *self)
         return explain(&self->detail, APM_ERR_REJECTED,
                        "a counter can go down only under version 5 of the rules: see `apm2 "
                        "consensus status` and docs/upgrade.md");
+    const char *node = self->state->config.name;
+    if (key_is_zero(&self->report->actor) &&
+        space_set_has(&self->state->joint.all, self->report->space) &&
+        !(joint_id_is_of_node(checked->summary.first_id, log_text(node)) &&
+          joint_id_is_of_node(checked->summary.last_id, log_text(node))))
+        return explain(&self->detail, APM_ERR_REJECTED, JOINT_KEYLESS_FORMAT, node);
     return check_stamp(self);
 }
 
@@ -218,6 +232,19 @@ static enum apm_err check_values(struct admission *self, struct room *ret_room)
     return delay(self, REQUEST_PARKED, "this tenant's earlier reports may fill its quota");
 }
 
+/* The other copies may be stored here already, and only wait for their turn in the merge. */
+static enum apm_err check_wanted(struct admission *self)
+{
+    if (!awaited_merge(self->state, &self->awaited))
+        return delay(self, REQUEST_UNFINISHED,
+                     "this node is still merging its stored observations");
+    return witness_status(&self->state->slicer.merge, self->report->stamp,
+                          &self->request->checked.id)
+                   .is_wanted
+               ? APM_OK
+               : explain(&self->detail, APM_ERR_REJECTED, "the report needs no endorsement");
+}
+
 static enum apm_err admit_with(struct admission *self, struct span payer)
 {
     const struct report_summary *summary = &self->request->checked.summary;
@@ -244,6 +271,8 @@ static enum apm_err admit_with(struct admission *self, struct span payer)
     const uint64_t place = self->awaited.tenant % ADMIT_TENANTS;
     self->admitted = &self->admitter->tenants[place];
     enum apm_err err = keep_pace(self);
+    if (err == APM_OK && is_endorsement(self))
+        err = check_wanted(self);
     if (err == APM_OK)
         err = check_values(self, &room);
     uint64_t n_late = room_usage_of(state, self->report->space, key).count;
@@ -281,7 +310,7 @@ static enum apm_err admit(struct admission *self)
     do
         err = admit_with(self, payer);
     while (err != APM_OK && self->step == REQUEST_ENDED && blobs_next(payers, &cursor, &payer));
-    if (err == APM_ERR_QUOTA)
+    if (err == APM_ERR_QUOTA && !is_endorsement(self))
         LOG_INFO("quota_exceeded", F_SPAN("namespace", self->report->space),
                  F_HEX("key", span_of(self->report->actor.b, sizeof(struct key))));
     return err;

@@ -69,6 +69,18 @@ enum apm_err lookup_conflicts(struct reading *reading)
 
 /* ---- late writes ---- */
 
+/* No witness can come any more once the horizon has passed a report. */
+static const char *reason_of(const struct merged_state *state, const struct wire_state_entry *entry)
+{
+    if (span_eq(entry->seen, log_text(ENTRY_UNCONFIRMED)))
+        return feed_hlc_ms(entry->stamp) < state->base.is.horizon_ms ? ENTRY_REFUSED
+                                                                     : ENTRY_UNCONFIRMED;
+    if (span_eq(entry->seen, log_text(ENTRY_REFUSED)))
+        return ENTRY_REFUSED;
+    return span_eq(entry->seen, log_text(ENTRY_LOST_TO_REMOVAL)) ? ENTRY_LOST_TO_REMOVAL
+                                                                 : "horizon";
+}
+
 static bool add_late(void *context, const struct table_row *row,
                      const struct wire_state_entry *entry)
 {
@@ -82,9 +94,7 @@ static bool add_late(void *context, const struct table_row *row,
     if (reading->kind.size == 0 || span_eq(reading->kind, entry->kind)) {
         json_t *late = entry_json(entry);
         json_object_set_new(late, "op", json_string(names[entry->op % REPORT_OPS]));
-        const bool is_removed = span_eq(entry->seen, log_text(ENTRY_LOST_TO_REMOVAL));
-        json_object_set_new(late, "reason", json_string(is_removed ? "removed" : "horizon"));
-
+        json_object_set_new(late, "reason", json_string(reason_of(reading->state, entry)));
         reading_add(reading, late);
     }
     return true;
@@ -112,8 +122,7 @@ static bool add_piece(void *context, const struct table_row *row,
     if (!json_field_hex(reading->args, "sha256", sizeof(digest), &digest) ||
         !span_eq(entry->file, hash_span(&digest)))
         return true;
-    entry_key_start(&key, RANGE_FILE);
-    entry_key_add(&key, entry->file);
+    entry_key_file(&key, entry->file);
     if (cache_get(&reading->state->live, entry_key_span(&key), &file) && offset < file.value.size) {
         const size_t left = file.value.size - offset;
         json_object_set_new(

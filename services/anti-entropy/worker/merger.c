@@ -52,11 +52,28 @@ static void take_from_peer(struct merger *merger, const struct peer_frame *from)
     anchorer_take(&merger->anchorer, from->peer, &message);
 }
 
+static void take_joint(struct merged_state *state, const struct wire_joint_news *news)
+{
+    const struct joint_spaces joint = {space_set_of(news->joint),
+                                       space_set_of(news->founded_joint)};
+
+    if (joint_spaces_eq(&joint, &state->joint))
+        return;
+    state->joint = joint;
+    state->joint_ms = merged_now_ms(state);
+    if (state->is_loaded)
+        merged_emit(state, (struct to_loop){.kind = TO_LOOP_HURRY});
+}
+
 static void take_from_consensus(struct merger *merger, struct span frame)
 {
     struct wire_message message;
 
-    if (!takes_frames(&merger->state) || wire_decode(frame, &message) != WIRE_OK)
+    if (wire_decode(frame, &message) != WIRE_OK)
+        return;
+    if (message.id == WIRE_joint_news)
+        take_joint(&merger->state, &message.joint_news);
+    if (!takes_frames(&merger->state))
         return;
     if (message.id == WIRE_anchor_news)
         follower_news(&merger->follower, &message.anchor_news);
@@ -64,6 +81,8 @@ static void take_from_consensus(struct merger *merger, struct span frame)
         follower_pruned(&merger->follower, &message.anchor_pruned);
     else if (message.id == WIRE_claim_answer)
         endorser_take(&merger->endorser, &message.claim_answer);
+    else if (message.id == WIRE_reports_denied) /* only an anchor takes back what was shown */
+        anchorer_want(&merger->anchorer, merged_now_ms(&merger->state) + REPORT_AGE_MAX_MS);
     else if (message.id == WIRE_anchor_vote)
         anchorer_signed(&merger->anchorer, &message.anchor_vote);
 }
@@ -82,7 +101,7 @@ void merger_take(struct merger *merger, const struct to_worker *message)
 
     switch (message->kind) {
     case TO_WORKER_CONFIG:
-        state->config = *message->config;
+        merged_take_config(state, message->config);
         break;
     case TO_WORKER_FEED:
         merged_take_feed(state, &message->feed);
@@ -113,10 +132,13 @@ uint64_t merger_turn(struct merger *merger)
     struct merged_state *state = &merger->state;
 
     align_feeds(state);
-    if (live_needs_conversion(state))
+    if (live_has_old_rules(state))
         live_rebuild(state);
     const bool is_merged = !live_step(state);
     const bool is_endorsing = endorser_turn(&merger->endorser);
+    if (merger->endorser.needs_anchor)
+        anchorer_want(&merger->anchorer, merged_now_ms(state) + REPORT_AGE_MAX_MS);
+    merger->endorser.needs_anchor = false;
     base_scrub(state, merger->follower.ledger.is.number > 0);
     if (state->config.has_anchors) {
         follower_turn(&merger->follower, anchorer_is_agreeing(&merger->anchorer));

@@ -16,9 +16,7 @@ static const char *fault_of(const struct wire_observe_put *put, bool has_reports
         return "id: before version 4 of the rules, letters, digits and . _ - : / only, at most 128";
     if (!fold_takes(put->kind, put->payload))
         return "payload: a counter takes whole numbers from 0 on, up to 9223372036854775807";
-    if (feed_share_of(put->space) == SHARE_GOVERNANCE &&
-        !span_eq(put->kind, log_text(NOTICE_PROPOSED)) &&
-        !span_eq(put->kind, log_text(NOTICE_WITHDRAWN)))
+    if (feed_share_of(put->space) == SHARE_GOVERNANCE && !notice_is_kind(put->kind))
         return "namespace: " FEEDS_GOVERNANCE " is reserved for proposals and approvals";
     return put->payload.size == 0 ? "payload: is empty" : NULL;
 }
@@ -68,6 +66,10 @@ enum apm_err observation_check(const struct observation_writer *writer, const st
     if (!is_namespace(writer, what->space))
         return explain(ret_detail, APM_ERR_NOT_FOUND,
                        "this node knows no such namespace: see apm2 namespace list");
+    const char *node = feed_roster_name_of(writer->roster, writer->roster->self);
+    if (!asker->is_relayed && space_set_has(&writer->roster->joint, what->space) &&
+        !notice_is_kind(what->kind) && !joint_id_is_of_node(what->key, log_text(node)))
+        return explain(ret_detail, APM_ERR_REJECTED, JOINT_KEYLESS_FORMAT, node);
     if (has_left(writer))
         return explain(
             ret_detail, APM_ERR_REJECTED,

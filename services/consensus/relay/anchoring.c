@@ -29,6 +29,25 @@ static void reply(struct relay *relay, const struct client_ref *client, enum wir
     clients_send(clients, client, span_of(clients->frame, size));
 }
 
+static void tell_joint(struct relay *relay)
+{
+    const struct joint_spaces joint =
+        observations_joint_spaces(replica_authority_now(relay->reads->replica));
+
+    relay->told_epoch = core_set(relay->reads->driver->core)->epoch;
+    reply(relay, &relay->follower, WIRE_joint_news,
+          &(struct wire_joint_news){space_set_span(&joint.all), space_set_span(&joint.founded)});
+}
+
+/* Each change of a root begins a new epoch. */
+void anchoring_turn(struct relay *relay)
+{
+    const struct driver *driver = relay->reads->driver;
+
+    if (driver->phase == NODE_RUNNING && relay->told_epoch != core_set(driver->core)->epoch)
+        tell_joint(relay);
+}
+
 static void tell_newest(struct relay *relay, const struct client_ref *client,
                         const struct hash *known)
 {
@@ -38,6 +57,8 @@ static void tell_newest(struct relay *relay, const struct client_ref *client,
         newest->manifest, newest->seq,
         span_of(newest->payload, hash_eq(known, &newest->manifest) ? 0 : newest->size)};
 
+    relay->follower = *client;
+    tell_joint(relay);
     reply(relay, client, WIRE_anchor_news, &news);
     if (newest->number > 0 && newest->seq < anchor_first_seq(store_floor(relay->reads->store),
                                                              log_text(NAMESPACE_KERNEL)))

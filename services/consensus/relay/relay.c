@@ -68,7 +68,9 @@ static void pass_on(struct relay *relay, const struct asker *asker,
     memcpy(route + 1, &client->route.connection, sizeof(uint64_t));
     memcpy(route + ROUTE_HEAD_BYTES, client->route.bytes, client->route.size);
     message.request = client->request;
-    message.route = span_of(route, ROUTE_HEAD_BYTES + client->route.size);
+    message.route = client->kind == CLIENT_NONE
+                        ? REPORT_ROUTE_OF_ENDORSEMENT
+                        : span_of(route, ROUTE_HEAD_BYTES + client->route.size);
     message.tenant =
         1ull + authority_branch_of(replica_authority_now(relay->reads->replica), &asker->actor);
     size_t size = wire_encode(WIRE_observe_relay, &message, frame, FRAME_BYTES_MAX);
@@ -124,6 +126,7 @@ void relay_query(struct relay *relay, const struct client_ref *client, const str
 
 _Static_assert(FRAME_BYTES_MAX > 3 * CHUNK_ROOM_BYTES, "pass_on encodes a report twice");
 
+/* The asker has the capabilities, and is the signer or its successor. */
 static void pass_report_on(struct relay *relay, const struct asker *asker,
                            const struct wire_signed_report *report,
                            struct wire_observe_relay message, uint64_t time_ms)
@@ -133,7 +136,10 @@ static void pass_report_on(struct relay *relay, const struct asker *asker,
     struct report_payer payers[REPORT_PAYERS_MAX];
     struct span records[REPORT_PAYERS_MAX];
     const bool has_claims = core_set(relay->reads->driver->core)->rules >= RULES_LAWFUL_MERGE;
-    const uint32_t n = has_claims ? observations_payers(authority, report, time_ms, payers) : 0;
+    struct wire_signed_report entitled = *report;
+
+    entitled.actor = asker->actor;
+    const uint32_t n = has_claims ? observations_payers(authority, &entitled, time_ms, payers) : 0;
 
     for (uint32_t i = 0; i < n; i++)
         records[i] = observations_payer_encode(authority, &report->actor, &payers[i], bytes[i]);
@@ -163,7 +169,7 @@ void relay_report(struct relay *relay, const struct client_ref *client,
         return;
     }
     if (!key_eq(&report.actor, &message->actor)) {
-        reads_refuse(reads, &asker, APM_ERR_DENIED, "only its author may hand in a report", NULL);
+        reads_deny(reads, &asker, true, "only its author may hand in a report", NULL);
         return;
     }
     const uint64_t time_ms = reads_now_ms(reads);
@@ -179,7 +185,7 @@ void relay_report(struct relay *relay, const struct client_ref *client,
                    (int)report.space.size, (const char *)report.space.data,
                    report_right(permit.denied.op), (int)permit.denied.id.size,
                    (const char *)permit.denied.id.data);
-    reads_refuse(reads, &asker, APM_ERR_DENIED, text, NULL);
+    reads_deny(reads, &asker, true, text, NULL);
 }
 
 /* A node that is behind or cut off cannot tell a forgotten key from one that it has not seen yet.
@@ -210,4 +216,34 @@ void relay_check_claim(struct relay *relay, const struct client_ref *client,
         clients_send(
             reads->clients, client,
             span_of(frame, wire_encode(WIRE_claim_answer, &answer, frame, FRAME_BYTES_MAX)));
+}
+
+/* A node that has missed an expulsion must not endorse what the expelled member's validator offers.
+ */
+void relay_check_reports(struct relay *relay, const struct client_ref *client,
+                         const struct wire_report_query *query)
+{
+    struct reads *reads = relay->reads;
+    struct wire_reports_denied denied = {0};
+    struct wire_signed_report report;
+    struct span bytes;
+
+    if (reads->driver->phase != NODE_RUNNING || !has_current_ledger(reads))
+        return;
+    const struct authority *authority = replica_authority(reads->replica);
+    const uint64_t time_ms = reads_now_ms(reads);
+    for (size_t cursor = 0; blobs_next(&query->reports, &cursor, &bytes);) {
+        if (report_decode(bytes, &report) != NULL)
+            continue;
+        struct wire_signed_report entitled = report;
+        entitled.actor = observations_entitled_key(authority, &report, time_ms);
+        if (!observations_permit(authority, &entitled, time_ms).is_allowed)
+            denied.n++;
+        else if (query->are_own == 0)
+            pass_report_on(relay,
+                           &(struct asker){.client.kind = CLIENT_NONE, .actor = entitled.actor},
+                           &report, (struct wire_observe_relay){.report = bytes}, time_ms);
+    }
+    if (query->are_own != 0 && denied.n > 0)
+        clients_send_message(reads->clients, client, WIRE_reports_denied, &denied);
 }

@@ -19,6 +19,8 @@ struct relay {
     struct client_ref anchorer;          /* that last asked for a signature */
     struct hash signing[STATEMENTS_MAX]; /* contents of anchors, by ticket */
     uint64_t n_signed;
+    struct client_ref follower;      /* that last asked for the newest anchor */
+    uint64_t told_epoch;             /* in which it last heard of the joint namespaces */
     struct anchor_bundle *submitted; /* waits for the signer; NULL: none does */
 };
 
@@ -31,7 +33,12 @@ void relay_query(struct relay *relay, const struct client_ref *client, const str
 /* Anti-entropy asks what the ledger says about another validator's claim. */
 void relay_check_claim(struct relay *relay, const struct client_ref *client,
                        const struct wire_claim_query *query);
+/* The same for reports that lack witnesses. */
+void relay_check_reports(struct relay *relay, const struct client_ref *client,
+                         const struct wire_report_query *query);
 
+/* Tells anti-entropy at once when a namespace may have become joint. */
+void anchoring_turn(struct relay *relay);
 /* For messages of the local socket. Returns false if the message is not about anchors. */
 bool anchoring_take(struct relay *relay, const struct client_ref *client,
                     const struct wire_message *message);

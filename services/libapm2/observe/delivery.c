@@ -65,11 +65,12 @@ void delivery_release(struct delivery *self)
 }
 
 /* With the engine's present key. */
-static void sign(struct delivery *self)
+static bool sign(struct delivery *self, struct apm2_error_detail *why)
 {
     const struct engine *engine = self->turn.task->engine;
     uint8_t statement[REPORT_STATEMENT_BYTES];
     struct buf old = self->bytes;
+    struct sig signature;
 
     self->report.actor = engine->key.key.pair.public_key;
     buf_init(&self->bytes, old.max);
@@ -79,12 +80,14 @@ static void sign(struct delivery *self)
     MUST(wire_decode_as(WIRE_signed_report, buf_span(&self->bytes), &self->report) == WIRE_OK);
     const struct hash id = report_id(buf_span(&self->bytes));
     report_statement(&engine->cluster->genesis->chain, &id, statement);
-    MUST(crypto_sign_detached(self->bytes.data + self->bytes.size - sizeof(struct sig), NULL,
-                              statement, sizeof(statement), engine->key.key.pair.secret) == 0);
     canvass_release(&self->canvass);
+    if (!key_sign(&engine->key.key, span_of(statement, sizeof(statement)), &signature, why))
+        return false;
+    memcpy(self->bytes.data + self->bytes.size - sizeof(signature), &signature, sizeof(signature));
     self->canvass.report = buf_span(&self->bytes);
     self->canvass.hold_ms =
         self->bytes.size > SMALL_BYTES_MAX ? self->bytes.size / BYTES_PER_MS : 0;
+    return true;
 }
 
 static uint32_t n_required(const struct delivery *self)
@@ -180,7 +183,8 @@ static enum delivery_state decide(struct delivery *self, bool is_last, uint64_t 
     if (canvass->unsure != 0 ||
         key_eq(&self->report.actor, &self->turn.task->engine->key.key.pair.public_key))
         return DELIVERY_REFUSED;
-    sign(self); /* the key was rotated, and no node has the first copy */
+    if (!sign(self, why)) /* the key was rotated, and no node has the first copy */
+        return DELIVERY_REFUSED;
     task_soon(self->turn.task);
     return DELIVERY_OPEN;
 }
@@ -195,8 +199,9 @@ enum delivery_state delivery_step(struct delivery *self, bool is_last, uint64_t 
 
     if (!take_turn(reporter_of(engine), self))
         return DELIVERY_OPEN;
-    if (canvass->report.size == 0 && engine->cluster->newest->members.set.rules >= rules)
-        sign(self);
+    if (canvass->report.size == 0 && engine->cluster->newest->members.set.rules >= rules &&
+        !sign(self, ret_refusal))
+        return DELIVERY_REFUSED;
     canvass_collect(canvass, now_ms);
     if (canvass->report.size == 0)
         return await_rules(self, now_ms, ret_refusal);

@@ -80,6 +80,7 @@ class Tenants(tenancy.Tenancy):
         rotated = self.rotate("q", "q2")
         self.assertEqual(self.fill(rotated, "q/b"), 0)
         rotated.put("q/a0", "Log", file=os.urandom(400_000), copies=4)
+        self.anchor()  # a node counts it for the capability once it has the new key's confirmations
         self.assertEqual(self.fill(self.grant("q3", "--key", "q2.pem"), "q/c"), 0)
         command("key", "rotate", "--actor", "q2.pem", "--output", "q4.pem")
         imposed = self.connect("q4")

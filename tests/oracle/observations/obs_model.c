@@ -7,6 +7,7 @@
 
 #define REPORT_MAY_LEAD_MS 10000u
 #define RECORD_MAY_LEAD_MS 500u
+#define OWN_COPY_SHOWN_MS 10000u
 #define NEVER UINT32_MAX
 
 /* ---- keeping items ---- */
@@ -118,6 +119,7 @@ struct question {
     const struct obs_stage *stages;
     uint32_t n_stages;
     uint32_t first_remembered; /* the claims of earlier stages are left out */
+    bool was_ever_joint;
 };
 
 static const struct obs_stage *stage_at(const struct question *q, uint32_t number)
@@ -177,10 +179,72 @@ static uint32_t arrival(const struct question *q, const struct obs_item *item)
     return number == NEVER || is_beyond_horizon(item, stage_at(q, number)) ? NEVER : number;
 }
 
+static bool is_copy_of(const struct obs_item *a, const struct obs_item *b)
+{
+    return hash_eq(&a->source, &b->source) && obs_name_eq(a->name, b->name);
+}
+
+/* A signed item needs witnesses once a copy of it has arrived while the namespace was joint. */
+static bool needs_witnesses(const struct question *q, const struct obs_item *item)
+{
+    const uint32_t number = arrival(q, item);
+
+    if (!q->was_ever_joint || number == NEVER || key_is_zero(&item->key))
+        return false;
+    for (const struct obs_item *copy = q->model->items; copy < q->model->items + q->model->n_items;
+         copy++)
+        if (is_copy_of(copy, item) && arrival(q, copy) <= number &&
+            stage_at(q, arrival(q, copy))->is_joint)
+            return true;
+    return false;
+}
+
+/* Have f + 1 validators carried the item with this copy's claim when the copy's stage ends? */
+static bool has_witnesses(const struct question *q, const struct obs_item *item)
+{
+    const uint32_t number = arrival(q, item);
+    uint64_t witnesses = 0;
+
+    for (const struct obs_item *copy = q->model->items; copy < q->model->items + q->model->n_items;
+         copy++)
+        if (is_copy_of(copy, item) && arrival(q, copy) <= number && needs_witnesses(q, copy) &&
+            key_eq(&copy->claimed, &item->claimed) && hash_eq(&copy->accounts, &item->accounts))
+            witnesses |= witness(q, number, copy->carrier);
+    return include_an_honest_one(q, number, witnesses);
+}
+
+/* A node shows its own copy until an anchor finds it overdue, or the horizon passes it. */
+static bool is_shown_as_own(const struct question *q, const struct obs_item *item)
+{
+    const struct obs_stage *last = stage_at(q, q->n_stages);
+
+    for (uint32_t number = arrival(q, item); number < q->n_stages; number++)
+        if (stage_at(q, number)->time_ms >= stamp_ms(item) + OWN_COPY_SHOWN_MS)
+            return false;
+    return last->is_live && item->carrier == last->self && !is_beyond_horizon(item, last);
+}
+
+static struct obs_live witnessed_entry_of(const struct question *q, const struct obs_item *item)
+{
+    const uint32_t unconfirmed = is_shown_as_own(q, item) ? q->n_stages : NEVER;
+
+    return (struct obs_live){item, has_witnesses(q, item) ? arrival(q, item) : unconfirmed,
+                             item->claimed, true};
+}
+
+/* Without witnesses, a joint namespace takes only what a node says about itself. */
+static bool is_refused(const struct question *q, const struct obs_item *item, uint32_t number)
+{
+    return number <= q->n_stages && stage_at(q, number)->is_joint &&
+           !(key_is_zero(&item->key) && item->is_below_node);
+}
+
 /* A removal takes effect once f + 1 validators have carried it or a later one of the same target.
  * It stays in effect if they leave afterwards. */
 static bool takes_effect(const struct question *q, const struct obs_item *removal)
 {
+    if (needs_witnesses(q, removal))
+        return has_witnesses(q, removal);
     for (uint32_t number = arrival(q, removal); number <= q->n_stages; number++) {
         uint64_t witnesses = 0;
         if (is_beyond_horizon(removal, stage_at(q, number)))
@@ -189,7 +253,7 @@ static bool takes_effect(const struct question *q, const struct obs_item *remova
             const struct obs_item *other = &q->model->items[i];
             if (other->op == OBS_REMOVE && other->stamp >= removal->stamp &&
                 obs_name_eq(other->name, removal->name) && span_eq(other->value, removal->value) &&
-                arrival(q, other) <= number)
+                arrival(q, other) <= number && !needs_witnesses(q, other))
                 witnesses |= witness(q, arrival(q, other), other->carrier);
         }
         if (include_an_honest_one(q, number, witnesses))
@@ -269,16 +333,21 @@ static bool needs_origin(const struct obs_item *item)
 static struct obs_live entry_of(const struct question *q, const struct obs_item *item)
 {
     const uint64_t lead_ms = item->is_record ? RECORD_MAY_LEAD_MS : REPORT_MAY_LEAD_MS;
-    struct obs_live live = {item, arrival(q, item), item->origin};
+    struct obs_live live = {item, arrival(q, item), item->origin, false};
 
+    if (needs_witnesses(q, item))
+        return witnessed_entry_of(q, item);
+    while (live.stage <= q->n_stages && !is_refused(q, item, live.stage) &&
+           stamp_ms(item) > stage_at(q, live.stage)->time_ms + lead_ms)
+        live.stage++;
+    if (is_refused(q, item, live.stage))
+        live.stage = NEVER;
     if (needs_origin(item) && key_is_zero(&item->origin)) {
         const uint32_t known = attribution(q, item, &live.origin);
         if (known > live.stage)
             live.stage =
                 known == NEVER || is_beyond_horizon(item, stage_at(q, known)) ? NEVER : known;
     }
-    while (live.stage <= q->n_stages && stamp_ms(item) > stage_at(q, live.stage)->time_ms + lead_ms)
-        live.stage++;
     return live;
 }
 
@@ -291,6 +360,23 @@ static bool may_have_waited(const struct question *q, const struct obs_live *liv
     return needs_origin(live->item) &&
            stage_at(q, live->stage)->horizon_ms > q->stages[0].time_ms &&
            entry_of(&forgetful, live->item).stage > q->n_stages;
+}
+
+/* The manual lets a node keep to its own claim until an anchor has decided against it. */
+static bool is_disputed(const struct question *q, const struct obs_live *live)
+{
+    const struct obs_stage *last = stage_at(q, q->n_stages);
+    struct key origin;
+
+    if (!last->is_live || live->is_witnessed || !needs_origin(live->item) ||
+        attribution(q, live->item, &origin) != q->n_stages)
+        return false;
+    for (const struct obs_claim *own = q->model->claims;
+         own < q->model->claims + q->model->n_claims; own++)
+        if (own->carrier == last->self && key_eq(&own->key, &live->item->key) &&
+            !key_eq(&own->origin, &origin))
+            return true;
+    return false;
 }
 
 static void collect_live(const struct question *q, struct obs_name name, struct obs_value *value)
@@ -385,6 +471,13 @@ static bool is_repeat(const struct question *q, const struct obs_value *value,
     return is_remembered;
 }
 
+/* A client has signed one report with two keys. */
+static bool is_signed_again(const struct obs_live *a, const struct obs_live *b)
+{
+    return a->is_witnessed && b->is_witnessed && !a->item->has_request_id &&
+           a->item->index == b->item->index && hash_eq(&a->item->content, &b->item->content);
+}
+
 static bool displaces(const struct question *q, const struct obs_value *value,
                       const struct obs_live *better, const struct obs_live *worse)
 {
@@ -395,7 +488,8 @@ static bool displaces(const struct question *q, const struct obs_value *value,
         return rule == OBS_LAST || span_eq(a->value, b->value);
     if (a->op == OBS_PUT || b->op == OBS_PUT)
         return a->op == b->op && are_one_total(better, worse);
-    return hash_eq(&a->source, &b->source) || is_repeat(q, value, better, worse);
+    return hash_eq(&a->source, &b->source) || is_signed_again(better, worse) ||
+           is_repeat(q, value, better, worse);
 }
 
 static void keep_the_best(const struct question *q, struct obs_value *value)
@@ -436,16 +530,18 @@ static void add_up(struct obs_value *value)
 struct obs_value obs_model_value(const struct obs_model *model, const struct obs_stage *stages,
                                  uint32_t n_stages, struct obs_name name)
 {
-    const struct question q = {model, stages, n_stages, 1};
+    struct question q = {model, stages, n_stages, 1, false};
     struct obs_value value = {.rule = obs_rule_of(name.kind)};
 
     MUST(n_stages > 0);
+    for (uint32_t i = 0; i < n_stages; i++)
+        q.was_ever_joint |= stages[i].is_joint;
     collect_live(&q, name, &value);
     value.exists = value.n_parts > 0;
     if (!value.exists)
         return value;
     for (uint32_t i = 0; i < value.n_parts; i++)
-        value.is_open |= may_have_waited(&q, &value.parts[i]);
+        value.is_open |= may_have_waited(&q, &value.parts[i]) || is_disputed(&q, &value.parts[i]);
     keep_the_best(&q, &value);
     value.is_final = value.rule == OBS_ONCE && !stage_at(&q, value.parts[0].stage)->is_live;
     if (value.rule == OBS_COUNTER)

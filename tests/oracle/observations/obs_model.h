@@ -23,6 +23,7 @@ struct obs_stage {
     uint64_t horizon_ms, node_horizon_ms;
     bool is_live;
     uint32_t self; /* of a live state: the node whose own claims need no confirmation */
+    bool is_joint; /* the namespace that is asked about is joint for the records of this stage */
 };
 
 /* In place of a stage's number: no anchor has it yet, so it belongs to the live state. */
@@ -54,6 +55,11 @@ struct obs_item {
     uint32_t index; /* in its report */
     uint32_t carrier;
     uint32_t anchor; /* the first one whose cut includes this copy */
+    /* These matter only in a joint namespace. */
+    bool is_below_node;   /* its id begins with node/CARRIER/ */
+    struct key claimed;   /* the origin in the claim beside this copy */
+    struct hash accounts; /* as in that claim */
+    struct hash content;  /* of its report, without key and signature */
 };
 
 /* A node says who is behind a key. `accounts` is a digest of the rest of what it says. */
@@ -82,12 +88,13 @@ struct obs_live {
     const struct obs_item *item;
     uint32_t stage; /* the first in which it counted */
     struct key origin;
+    bool is_witnessed; /* it counts by the rule of joint namespaces */
 };
 
 struct obs_value {
     enum obs_rule rule;
     bool exists;
-    bool is_open; /* it depends on whether a claim was forgotten at the horizon */
+    bool is_open; /* it depends on a claim that may be forgotten, or is disputed */
     /* The last value; or a set's members; or the `once:` value followed by its defects; or the
      * totals, additions and decreases that a counter consists of. */
     struct obs_live *parts;

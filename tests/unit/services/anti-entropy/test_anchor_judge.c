@@ -62,6 +62,12 @@ START_TEST(it_continues_this_nodes_anchor)
     expect_bad("another anchor", 0);
     cut.validators.size -= 8;
     expect_bad("other validators", 0);
+    space_set_add(&view.joint.all, text("acme"));
+    expect_bad("joint", 0);
+    space_set_add(&proposal.joint.founded, text("acme"));
+    expect_bad("joint", 0);
+    feeds[1].is_premature = true;
+    expect_bad("without cause", feeds[1].author);
     proposal.is_sealed = true;
     expect_bad("rules", 0);
     view.seals = true;

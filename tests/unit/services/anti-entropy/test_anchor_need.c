@@ -39,6 +39,20 @@ START_TEST(news_waits_for_the_interval)
 }
 END_TEST
 
+START_TEST(a_hand_over_is_anchored_after_a_second)
+{
+    view.seals = view.is_ledger_sealed = view.is_current = true;
+    view.joint_ms = NOW_MS;
+    space_set_add(_i == 0 ? &view.joint.all : &view.base_joint, text("acme"));
+    expect_from(1000, ANCHOR_FOR_SWITCH);
+    view.is_current = false; /* consensus may not have told the joint namespaces yet */
+    ck_assert_uint_eq(after(1000), ANCHOR_NOT_NEEDED);
+    view.is_current = true;
+    view.base_joint = view.joint.all;
+    ck_assert_uint_eq(after(1000), ANCHOR_NOT_NEEDED);
+}
+END_TEST
+
 START_TEST(a_request_lasts_until_its_time_or_an_anchor)
 {
     need.wanted_until_ms = NOW_MS + 10;
@@ -170,16 +184,27 @@ START_TEST(futile_anchors_become_rarer)
 }
 END_TEST
 
+START_TEST(a_disputed_origin_is_anchored_after_five_seconds)
+{
+    view.has_dispute = true;
+    ck_assert_uint_eq(after(5000), ANCHOR_NOT_NEEDED);
+    add_feed(1, 5, 6);
+    expect_from(5000, ANCHOR_FOR_DISPUTE);
+}
+END_TEST
+
 UNIT_MAIN("anchor_need", reset, NULL, {
     tcase_add_test(tc, news_waits_for_the_interval);
     tcase_add_test(tc, a_request_lasts_until_its_time_or_an_anchor);
     tcase_add_test(tc, only_an_unsettled_fork_is_urgent);
     tcase_add_test(tc, own_telemetry_fills_the_retention);
     tcase_add_test(tc, refused_writes_cause_an_anchor_only_if_it_frees_room);
+    tcase_add_loop_test(tc, a_hand_over_is_anchored_after_a_second, 0, 2);
     tcase_add_test(tc, many_feeds_are_retired);
     tcase_add_test(tc, an_open_anchor_is_replaced_under_rules_5);
     tcase_add_test(tc, a_pruned_anchor_is_replaced);
     tcase_add_test(tc, expiry_needs_a_horizon_that_can_be_signed);
     tcase_add_test(tc, unanchored_entries_expire_when_room_is_short);
     tcase_add_test(tc, futile_anchors_become_rarer);
+    tcase_add_test(tc, a_disputed_origin_is_anchored_after_five_seconds);
 })

@@ -33,7 +33,7 @@ static uint64_t take_turns(uint32_t n)
 
 static void drop_all(void)
 {
-    backlog_drop(&backlog, &feed);
+    backlog_drop_feed(&backlog, &feed);
     ck_assert(backlog.first == NULL && backlog.n_bytes == 0 && backlog.n_behind == 0);
 }
 

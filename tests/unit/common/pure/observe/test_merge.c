@@ -206,6 +206,7 @@ START_TEST(a_key_keeps_its_origin_when_it_is_granted_again)
         total.key = 2;
         total.node = i % 2;
         rig_merge(&total, 1 + i / 2);
+        ck_assert(merge.has_dispute == (i == 3));
     }
     ck_assert(count_rows(RANGE_VALUE) == 1 && first_of(RANGE_VALUE)->actor.data[0] == 1);
 }

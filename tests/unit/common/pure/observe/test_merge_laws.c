@@ -1,5 +1,6 @@
 /* Under the rules 5 the merge gives the values of a model that keeps all reports: in any order, in
  * any slices, with any repeats, and with anchors at any points. Node n3 lies about origins.
+ * In every third seed, the namespaces are joint at some stages or at all of them.
  * MERGE_SEEDS=N runs more seeds. */
 #include "tests/oracle/observations/obs_model.h"
 #include "tests/support/merge_rig.h"
@@ -13,7 +14,7 @@ static struct {
     struct obs_model model;
     struct obs_stage stages[STAGES_MAX];
     uint32_t n_stages, n_copies;
-    bool has_horizon;
+    bool has_horizon, is_always_joint;
     struct job copies[COPIES_MAX];
     uint32_t stage_of[COPIES_MAX];
 } trial;
@@ -29,9 +30,13 @@ static void add_copy(const struct drawn *drawn, uint32_t origin, uint32_t stage)
     struct job *job = &trial.copies[trial.n_copies];
     const struct span space = text(draw_spaces[drawn->space]);
     uint8_t value[16];
+    static struct encoded unsigned_report;
+    struct drawn keyless = *drawn;
 
     trial.stage_of[trial.n_copies++] = stage;
     job_begin(job, drawn, origin);
+    keyless.key = 0;
+    encode_drawn(&keyless, &unsigned_report);
     if (drawn->key != 0)
         obs_model_claim(&trial.model,
                         &(struct obs_claim){space,
@@ -57,7 +62,10 @@ static void add_copy(const struct drawn *drawn, uint32_t origin, uint32_t stage)
                                 .request_id = drawn->writer,
                                 .index = i,
                                 .carrier = drawn->node,
-                                .anchor = stage};
+                                .anchor = stage,
+                                .claimed = key_numbered(origin != 0 ? origin : drawn->key),
+                                .accounts = {{(uint8_t)origin}},
+                                .content = unsigned_report.id};
         item.source.b[1] ^= (uint8_t)i;
         obs_model_add(&trial.model, &item);
     }
@@ -77,6 +85,8 @@ static void draw_copies(struct rng *rng)
             drawn.items[i].op = REPORT_SUBTRACT;
     for (uint64_t n = rng_between(rng, 1, 4); n > 0; n--) {
         drawn.node = drawn.key != 0 ? rng_below(rng, 5) : drawn.node;
+        if (trial.is_always_joint && drawn.key == 1 && rng_chance(rng, 200))
+            drawn.key = 2; /* signed again after a rotation */
         const uint32_t origin =
             drawn.key != 0 && drawn.node >= 3 ? rng_below(rng, 4) : true_origin(drawn.key);
         add_copy(&drawn, origin, 1 + rng_below(rng, trial.n_stages));
@@ -200,11 +210,13 @@ static struct hash play(void)
     rig_begin(true);
     for (uint32_t stage = 1; stage <= trial.n_stages; stage++) {
         const struct obs_stage *settings = &trial.stages[stage - 1];
+        rig_set_joint(settings->is_joint);
         merge_expire(&merge, settings->horizon_ms);
         merge.horizon_ms = merge.node_horizon_ms = settings->horizon_ms;
         merge.anchor = settings->is_live ? 0 : stage;
         merge.self = settings->is_live ? mark_of(text("n0")) : 0;
         merge.now_ms = settings->time_ms;
+        rig_show_own();
         merge_stage(stage);
         check_values(stage);
     }
@@ -230,9 +242,11 @@ static void run_seed(uint64_t seed)
     trial.n_stages = 1 + rng_below(rng, STAGES_MAX);
     trial.has_horizon = rng_chance(rng, 400);
     trial.n_copies = 0;
+    trial.is_always_joint = seed % 6 == 0;
     for (uint32_t i = 0; i < trial.n_stages; i++) {
         stage.time_ms += (uint64_t)DRAW_STEP_MS * rng_between(rng, 1, 4);
         stage.is_live = i + 1 == trial.n_stages;
+        stage.is_joint = trial.is_always_joint || (seed % 3 == 0 && rng_chance(rng, 500));
         trial.stages[i] = stage;
         if (trial.has_horizon)
             stage.horizon_ms = stage.node_horizon_ms = stage.time_ms - 2 * DRAW_STEP_MS;

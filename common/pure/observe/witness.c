@@ -1,0 +1,290 @@
+/*
+ * A report's row in RANGE_REPORT lists the marks of all its carriers as `seen`. Its `value` is the
+ * first claim, or later the confirmed one, and `count` has a bit for each carrier that has made
+ * that claim. Any other claim is counted in a row of the same form, whose key continues with the
+ * claim's hash. `total` holds the flags below.
+ */
+#include "common/pure/observe/witness.h"
+
+#include "common/pure/base/hash.h"
+#include "common/pure/observe/claim.h"
+#include "common/pure/observe/merge.h"
+#include "common/pure/observe/merge_rows.h"
+
+#define CARRIERS_MAX 64u
+
+enum report_flag {
+    FLAG_CONFIRMED = 1,
+    FLAG_MERGED = 2,
+    FLAG_ONLY_REPLACES = 4, /* set together with FLAG_MERGED */
+    FLAG_SHOWN = 8,         /* never anchored */
+};
+
+struct tally {
+    struct entry_key key;
+    struct wire_state_entry row;
+    uint8_t carriers[CARRIERS_MAX * sizeof(uint64_t)];
+};
+
+static void key_of_report(struct entry_key *key, uint64_t stamp, const struct hash *id)
+{
+    entry_key_start(key, RANGE_REPORT);
+    entry_key_number(key, stamp);
+    entry_key_add(key, hash_span(id));
+}
+
+static bool has_flag(const struct wire_state_entry *row, enum report_flag flag)
+{
+    return (row->total & (uint64_t)flag) != 0;
+}
+
+static size_t count_carriers(const struct wire_state_entry *row)
+{
+    return row->seen.size / sizeof(uint64_t);
+}
+
+static size_t find_carrier(const struct wire_state_entry *row, uint64_t mark)
+{
+    size_t at = 0;
+
+    while (at < count_carriers(row) && mark_at(row->seen, at) != mark)
+        at++;
+    return at;
+}
+
+static struct wire_state_entry new_row(const struct report_copy *copy)
+{
+    return (struct wire_state_entry){.space = copy->record->space,
+                                     .carrier = copy->record->author,
+                                     .stamp = copy->carried->report.stamp};
+}
+
+/* Until a claim is believed, only the carrier pays for a row. */
+static void charge_author(struct wire_state_entry *row, const struct report_copy *copy)
+{
+    row->actor = span_of(copy->carried->report.actor.b, sizeof(struct key));
+    row->writer = 1;
+    row->place = claim_mark(copy->claim);
+}
+
+/* ---- counting ---- */
+
+/* Reads the row of the tally's key, and adds the copy to it. The caller stores it. */
+static void add_copy(const struct merge *merge, struct tally *tally, const struct report_copy *copy)
+{
+    struct wire_state_entry *row = &tally->row;
+
+    if (!merge_get(merge, &tally->key, row)) {
+        *row = new_row(copy);
+        row->value = copy->claim;
+    }
+    const size_t at = find_carrier(row, copy->carrier_mark);
+    if (at == CARRIERS_MAX)
+        return;
+    if (at == count_carriers(row)) {
+        for (size_t i = 0; i < at; i++)
+            mark_put(tally->carriers, i, mark_at(row->seen, i));
+        mark_put(tally->carriers, at, copy->carrier_mark);
+        row->seen = span_of(tally->carriers, row->seen.size + sizeof(uint64_t));
+    }
+    if (span_eq(row->value, copy->claim))
+        row->count |= UINT64_C(1) << at;
+}
+
+/* The word of a validator that has left counts no longer, or liars of different times would add up.
+ */
+static bool has_enough(const struct merge *merge, const struct wire_state_entry *row)
+{
+    uint32_t n = 0;
+
+    for (size_t i = 0; i < count_carriers(row); i++)
+        n += (row->count >> i & 1) != 0 && merge_is_validator(merge, mark_at(row->seen, i));
+    return n >= merge_witnesses_needed(merge);
+}
+
+/* Returns true if the copy's claim has enough witnesses now. */
+static bool count_copy(struct merge *merge, struct tally *tally, const struct report_copy *copy)
+{
+    add_copy(merge, tally, copy);
+    if (span_eq(tally->row.value, copy->claim))
+        return has_enough(merge, &tally->row);
+
+    const struct hash digest = hash_bytes(copy->claim);
+    struct tally other = {.key = tally->key};
+    entry_key_add(&other.key, hash_span(&digest));
+    add_copy(merge, &other, copy);
+    merge_store(merge, &other.key, &other.row);
+    return has_enough(merge, &other.row);
+}
+
+/* ---- reports that were signed twice ---- */
+
+static bool may_count_twice(const struct carried *carried)
+{
+    return carried->summary.has_amounts && !report_has_request_id(&carried->report);
+}
+
+/* Stands for everything in the report but its key and its signature. */
+static void key_of_content(struct entry_key *key, const struct carried *carried)
+{
+    const uint8_t *after_key = carried->report.instance.data;
+    const uint8_t *signature = carried->bytes.data + carried->bytes.size - sizeof(struct sig);
+    const struct hash digest =
+        entry_leaf(carried->report.space, span_of(after_key, (size_t)(signature - after_key)));
+
+    key_of_report(key, carried->report.stamp, &digest);
+}
+
+/* A client signs a report again if all nodes refuse its former key. A liar may carry the first one
+ * nonetheless, and the others endorse it. The amounts of both therefore get the same sources. */
+static struct hash find_amounts_id(struct merge *merge, const struct report_copy *copy)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry row;
+
+    if (!may_count_twice(copy->carried))
+        return copy->carried->id;
+    key_of_content(&key, copy->carried);
+    if (!merge_get(merge, &key, &row)) {
+        row = new_row(copy);
+        row.source = copy->carried->id;
+        charge_author(&row, copy);
+        merge_replace(merge, &key, &row, NULL);
+    }
+    return row.source;
+}
+
+/* ---- reports that may have been forgotten ---- */
+
+static bool is_beyond_memory(const struct merge *merge, uint64_t stamp)
+{
+    return feed_hlc_ms(stamp) + WITNESS_MEMORY_MS < merge->now_ms;
+}
+
+bool witness_is_outdated(const struct merge *merge, const struct wire_state_entry *row)
+{
+    return has_flag(row, FLAG_ONLY_REPLACES) && is_beyond_memory(merge, row->stamp);
+}
+
+/* A replay of a forgotten report looks like a report from a long split. If it could change no
+ * value, it is neither endorsed nor listed. */
+static bool is_superseded(struct merge *merge, const struct report_copy *copy)
+{
+    const struct wire_signed_report *report = &copy->carried->report;
+    UNCLEARED struct entry_key key;
+    struct wire_author_claim claim;
+    struct wire_reported item;
+
+    if (copy->carried->summary.accumulates || !is_beyond_memory(merge, report->stamp) ||
+        !claim_decode(copy->claim, &claim))
+        return false;
+    merge->budget -= report->items.n;
+    for (uint32_t pass = 0; pass < 2; pass++) {
+        size_t cursor = 0;
+        for (uint64_t stamp = report->stamp; report_next(report, &cursor, &item); stamp++) {
+            struct wire_state_entry entry = merge_entry_of(report, &item), value;
+            entry.actor.data = claim.origin.b;
+            entry_key_value(&key, &entry);
+            merge_expect(merge, &key);
+            if (pass == 1 && (!merge_get(merge, &key, &value) || value.stamp < stamp ||
+                              value.total < entry.total))
+                return false;
+        }
+    }
+    return true;
+}
+
+/* ---- copies ---- */
+
+bool witness_applies(const struct merge *merge, const struct carried *carried)
+{
+    return space_set_has(&merge->ever_joint, carried->report.space) &&
+           !key_is_zero(&carried->report.actor);
+}
+
+void witness_plan(const struct merge *merge, const struct report_copy *copy)
+{
+    UNCLEARED struct entry_key key;
+
+    key_of_report(&key, copy->carried->report.stamp, &copy->carried->id);
+    merge_expect(merge, &key);
+    pending_plan(merge, copy);
+    if (may_count_twice(copy->carried)) {
+        key_of_content(&key, copy->carried);
+        merge_expect(merge, &key);
+    }
+}
+
+static enum copy_effect take_unconfirmed(struct merge *merge, struct tally *tally,
+                                         const struct report_copy *copy)
+{
+    struct wire_state_entry *row = &tally->row;
+    const bool is_confirmed = count_copy(merge, tally, copy);
+
+    if (is_confirmed) {
+        pending_resolve(merge, copy->carried, row->seen);
+        row->total |= FLAG_CONFIRMED;
+        row->value = copy->claim;
+        charge_author(row, copy);
+    } else if (!is_superseded(merge, copy)) {
+        pending_keep(merge, copy);
+    }
+    merge_store(merge, &tally->key, row);
+    if (is_confirmed)
+        return COPY_CONFIRMS;
+    return copy->carrier_mark == merge->self ? COPY_IS_SHOWN : COPY_IS_PASSED;
+}
+
+/* A report that arrived while its namespace was joint needs its witnesses also afterwards. */
+struct copy_verdict witness_take(struct merge *merge, const struct report_copy *copy)
+{
+    const struct wire_signed_report *report = &copy->carried->report;
+    enum copy_effect effect = COPY_CONFIRMS; /* a merge that was interrupted begins again */
+    UNCLEARED struct tally tally;
+
+    key_of_report(&tally.key, report->stamp, &copy->carried->id);
+    const bool is_known = merge_get(merge, &tally.key, &tally.row) || copy->carried->is_from_state;
+    if (!is_known && !space_set_has(&merge->joint, report->space))
+        effect = COPY_COUNTS;
+    else if (feed_hlc_ms(report->stamp) < merge->horizon_ms)
+        effect = COPY_IS_LATE;
+    else if (copy->carried->is_from_state)
+        effect = COPY_IS_SHOWN;
+    else if (!has_flag(&tally.row, FLAG_CONFIRMED))
+        effect = take_unconfirmed(merge, &tally, copy);
+    else if (has_flag(&tally.row, FLAG_MERGED) || !span_eq(tally.row.value, copy->claim))
+        effect = COPY_IS_PASSED;
+    if (effect != COPY_CONFIRMS && effect != COPY_IS_SHOWN)
+        return (struct copy_verdict){.effect = effect};
+    return (struct copy_verdict){effect, has_flag(&tally.row, FLAG_SHOWN),
+                                 find_amounts_id(merge, copy)};
+}
+
+void witness_finish(const struct merge *merge, const struct carried *carried,
+                    enum copy_effect effect)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry row;
+
+    key_of_report(&key, carried->report.stamp, &carried->id);
+    if (!merge_get(merge, &key, &row))
+        return; /* the map has failed */
+    if (effect == COPY_IS_SHOWN)
+        row.total |= FLAG_SHOWN;
+    else
+        row.total |= FLAG_MERGED | (carried->summary.accumulates ? 0u : FLAG_ONLY_REPLACES);
+    merge_put(merge, &key, &row);
+}
+
+struct witness_status witness_status(const struct merge *merge, uint64_t stamp,
+                                     const struct hash *id)
+{
+    UNCLEARED struct entry_key key;
+    struct wire_state_entry row;
+
+    key_of_report(&key, stamp, id);
+    const bool is_open = merge_get(merge, &key, &row) && !has_flag(&row, FLAG_CONFIRMED);
+    return (struct witness_status){is_open &&
+                                       find_carrier(&row, merge->self) == count_carriers(&row),
+                                   has_flag(&row, FLAG_SHOWN)};
+}
