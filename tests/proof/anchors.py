@@ -1,4 +1,5 @@
-"""Made-up anchored states and their proofs, built as docs/proofs.md describes them."""
+"""Made-up anchored states and their proofs, built as docs/reference/proof-format.md describes
+them."""
 
 import collections
 import functools

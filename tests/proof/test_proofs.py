@@ -25,7 +25,8 @@ from apm2_proof import _binary, _ed25519, _evidence, _outcomes, _verdicts  # noq
 
 PIPE = os.environ.get("VERIFY_PIPE", ROOT / "build/tests/proof/verify_pipe")
 VECTORS = ROOT / "docs/proof-vectors"
-PAGE = ROOT / "docs/proofs.md"
+PAGE = ROOT / "docs/reference/proof-format.md"
+GUIDE = ROOT / "docs/proofs.md"
 
 # Most mutations leave the signatures as they were.
 _ed25519.verify = functools.lru_cache(4096)(_ed25519.verify)
@@ -92,11 +93,11 @@ class Vectors(ObservationVectors):
         proof = json.loads(text)
         self.assertIn(text, page)
         self.assertIn(_evidence.statement(proof, proof["signatures"][0])[-32:].hex(), page)
-        self.assertIn(self.report(proof)["sentence"], " ".join(page.split()))
+        self.assertIn(self.report(proof)["sentence"], " ".join(GUIDE.read_text().split()))
 
     def test_the_page_lists_every_cause_and_record(self):
         page = PAGE.read_text()
-        causes = re.findall(r"^\| `([A-Z_]+)` \|", page.partition("### Checks")[2], re.M)
+        causes = re.findall(r"^\| `([A-Z_]+)` \|", page.partition("## Checks")[2], re.M)
         self.assertEqual(causes, list(_verdicts.CAUSES))
         for name, (number, layout) in _binary.RECORDS.items():
             self.assertIn(f"| `{name}` | {number:#x} | `{layout}` |", page)
@@ -238,6 +239,34 @@ class MadeUp(Verifiers):
             self.expect("MALFORMED", proof | {"object": proof["object"] | change})
         del proof["content"]
         self.assertIn("a value with the digest", self.report(proof)["sentence"])
+
+    def test_the_party_of_a_lease_is_covered(self):
+        proof = self.cluster().lease(issuer="cd" * 32, member="bolt")
+        self.assertIn(f"by the key {'cd' * 32} of the member bolt", self.report(proof)["sentence"])
+        for cause, form, edit in (
+            ("BAD_SIGNATURE", 2, {"issuer": "ce" * 32}),
+            ("BAD_SIGNATURE", 2, {"member": "acme"}),
+            ("BAD_SIGNATURE", 2, {"member": None}),
+            ("BAD_SIGNATURE", 1, {"issuer": None, "member": None}),
+            ("MALFORMED", 1, {}),
+            ("MALFORMED", 1, {"issuer": None}),
+            ("MALFORMED", 1, {"issuer": "00" * 32}),
+            ("MALFORMED", 2, {"issuer": "00" * 32}),
+            ("MALFORMED", 2, {"issuer": None, "member": None}),
+        ):
+            claim = {k: v for k, v in (proof["lease"] | edit).items() if v is not None}
+            self.expect(cause, proof | {"format": f"apm2-proof/{form}", "lease": claim})
+
+    def test_only_an_applied_approval_proves_acts_of_t0(self):
+        seen = set()
+        for seed, kind in enumerate(["bundle", "bundle", "record"] * 5):
+            proof = self.cluster(seed).records(kind, False, True, first="RootActsApproved")
+            is_proven = bool(re.match(r"\d APPLIED", proof[kind].get("outcomes", "")))
+            report = self.report(proof)
+            self.assertEqual(report["content"]["acts_for" if is_proven else "submitted_for"], "t0")
+            self.assertIn("T0 and delivered by actor", report["sentence"])
+            seen.add((kind, is_proven))
+        self.assertEqual(len(seen), 3)
 
     def test_members_that_nothing_covers(self):
         text = json.dumps(self.cluster().lease()).encode()

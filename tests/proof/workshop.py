@@ -262,7 +262,8 @@ class Cluster:
         if state != "free":
             claim |= {"holder": "a", "lease_id": "ab" * 32, "token": 5, "issued_ms": NOW_MS - 9}
             numbers["expires_ms"] = NOW_MS + (left_ms or (60000 if state == "held" else 0))
-        return self.sign(self._proof(lease=claim | names), signers, **numbers)
+        form = "apm2-proof/2" if "issuer" in names else "apm2-proof/1"
+        return self.sign(self._proof(format=form, lease=claim | names), signers, **numbers)
 
     def object(self, value=b"10.0.0.5", **members):
         """`value` None: it does not exist."""
@@ -280,17 +281,17 @@ class Cluster:
             return self.object(pack(self.random.choice(ODD_DATA)), **more[2])
         return self.object(value, **({} if value is None else self.random.choice(more)))
 
-    def event(self):
+    def event(self, usual="LeaseIssued"):
         payload = {"resource": "r", "ttl_ms": 5, "id": b"\1\2", "rights": ["lease/*"]}
         if self.oddness > 0 and self.random.random() < 0.5:
             key = self.random.choice(["x", "x", "x", Raw(pack("id")), "a b", 1])
             payload[key] = self.random.choice([*ODD_VALUES, "y" * 600])
-        kind = self.random.choice(["", "a\x1b", "é"]) if self.is_odd() else "LeaseIssued"
+        kind = self.random.choice(["", "a\x1b", "é"]) if self.is_odd() else usual
         return self.record(0x209, kind, bytes(32), "apm2-msgpack", 1, NOW_MS, 0, pack(payload))
 
-    def _bundle(self, n_events):
+    def _bundle(self, n_events, first):
         fields = (self.vary(self.chain), "kernel", bytes(32), 1, 9, self.vary(n_events), bytes(32))
-        events = [self.event() for _ in range(n_events)]
+        events = [self.event(first), *(self.event() for _ in range(n_events - 1))]
         return self.record(0x20B, self.record(0x20A, *fields), bytes(64), events)
 
     def _certificate(self, first_seq, entries, height):
@@ -319,16 +320,17 @@ class Cluster:
         numbers = {"first_seq": first_seq, "n_records": 99}
         return hashes | numbers | {member: b64(data) for member, data in blobs.items()}
 
-    def records(self, kind, is_certified, has_content, n_listed=3):
+    def records(self, kind, is_certified, has_content, n_listed=3, first="LeaseIssued"):
         """`kind` is "record", "derived" or "bundle". A bundle has three events."""
-        content = self.event() if kind == "derived" else self._bundle(3)
+        content = self.event() if kind == "derived" else self._bundle(3, first)
         subject = hashed("apm2/derived/1", content) if kind == "derived" else digest(content)
         codes = self.random.choices([0, 0, 16], k=3)
         own = [
             self.vary(subject) + bytes(4) + self.vary(bytes([0, position, code]))
             for position, code in enumerate(codes)
         ]
-        entries = [bytes(39), own[0], bytes(39), own[1], own[2], bytes(39)]
+        other = bytes(38) + b"\xfe"  # an outcome that no verifier knows
+        entries = [other, own[0], other, own[1], own[2], other]
         claim = {"namespace": "kernel", "height": 12}
         if kind == "bundle":
             runs = "".join(map(chr, codes[:n_listed]))
@@ -366,7 +368,10 @@ class Cluster:
         if kind == "object":
             return self.any_object()
         if kind == "lease":
-            return self.lease(random.choice(["free", "held", "ending"]))
+            state, issuer = random.choice(["free", "held", "ending"]), {"issuer": "cd" * 32}
+            party = random.choice([{}, issuer, issuer | {"member": "acme"}])
+            return self.lease(state, **({} if state == "free" else party))
         is_certified = random.random() < 0.6
         has_content = random.random() < 0.6 or (is_certified and kind == "bundle")
-        return self.records(kind, is_certified, has_content)
+        first = random.choice(["LeaseIssued", "RootActsApproved"])
+        return self.records(kind, is_certified, has_content, first=first)

@@ -14,6 +14,8 @@
 #include "common/pure/proof/inclusion.h"
 
 #define PROOF_FORMAT "apm2-proof/1"
+/* Only for the proof of a lease that names its party. */
+#define PROOF_FORMAT_WITH_PARTY "apm2-proof/2"
 #define PROOF_FILE_BYTES_MAX (16u * MIB)
 /* Every JSON reader holds these exactly, and every calendar knows the year 9999. */
 #define PROOF_NUMBER_MAX ((UINT64_C(1) << 53) - 1)
@@ -53,6 +55,7 @@ char *proof_to_text(const struct proof *proof);
 /* The claim's member of the file: "lease", "object", "record" or "bundle", and its value. */
 const char *proof_claim_name(enum claim_kind kind);
 json_t *proof_claim_json(const struct claim *claim);
+const char *proof_format_of(const struct claim *claim);
 const char *proof_state_name(enum claim_state state);
 /* "98 APPLIED, 1 LEASE_CONFLICT, 1 APPLIED". */
 json_t *proof_outcomes_json(const struct claim *claim);

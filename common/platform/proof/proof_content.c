@@ -5,6 +5,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/event/outcome.h"
 #include "common/pure/schema/value.h"
 #include <string.h>
 
@@ -142,6 +143,16 @@ static bool add_event(json_t *events, struct span bytes)
     return json_array_append_new(events, json) == 0;
 }
 
+/* Only a claim that includes the bundle's first outcome shows that T0's approval was accepted. */
+static void add_t0(json_t *json, const struct bundle_view *bundle, const struct claim *claim)
+{
+    const bool is_accepted = claim->position == 0 && claim->codes[0] == OUTCOME_APPLIED;
+
+    if (bundle_first_type(bundle) == EVENT_RootActsApproved)
+        MUST(json_object_set_new(json, is_accepted ? "acts_for" : "submitted_for",
+                                 json_string(JOINT_ROOT_TEXT)) == 0);
+}
+
 static bool add_bundle(json_t *json, json_t *events, const struct proof *proof)
 {
     const struct claim *claim = &proof->claim;
@@ -155,6 +166,7 @@ static bool add_bundle(json_t *json, json_t *events, const struct proof *proof)
         return false;
     MUST(json_object_set_new(json, "actor", json_of_hex(bundle.body.actor.b, sizeof(struct key))) ==
          0);
+    add_t0(json, &bundle, claim);
     for (uint64_t i = 0; i < end && blobs_next(&bundle.events, &cursor, &event); i++)
         if (i >= claim->position && !add_event(events, event))
             return false;

@@ -145,6 +145,23 @@ static bool read_outcomes(const json_t *value, struct claim *claim)
     return is_canonical;
 }
 
+static void take_optional_word(struct object *object, const char *member, char *ret_text,
+                               size_t capacity)
+{
+    if (has(object, member))
+        take_word(object, member, ret_text, capacity);
+}
+
+static void read_party(struct object *object, struct claim *claim)
+{
+    const struct hash issuer = take_hash(object, "issuer");
+
+    memcpy(claim->issuer.b, issuer.b, sizeof(issuer.b));
+    if (!claim_names_party(claim))
+        refuse(object, "issuer");
+    take_optional_word(object, "member", claim->member, sizeof(claim->member));
+}
+
 static void read_lease(struct object *object, struct claim *claim)
 {
     const struct span state = text_of(take(object, "state"));
@@ -161,13 +178,8 @@ static void read_lease(struct object *object, struct claim *claim)
     claim->lease_id = take_hash(object, "lease_id");
     claim->token = take_number(object, "token", PROOF_NUMBER_MAX);
     claim->issued_ms = take_number(object, "issued_ms", PROOF_TIME_MAX_MS);
-}
-
-static void take_optional_word(struct object *object, const char *member, char *ret_text,
-                               size_t capacity)
-{
-    if (has(object, member))
-        take_word(object, member, ret_text, capacity);
+    if (has(object, "issuer"))
+        read_party(object, claim);
 }
 
 static void take_keys(struct object *object, const char *member, struct claim_keys *keys)
@@ -344,8 +356,9 @@ struct proof *proof_from_json(const json_t *json, struct error_detail *ret_detai
 {
     struct error_detail fault = {""};
     struct object file = {json, "the proof", 0, &fault};
+    const struct span format = text_of(take(&file, "format"));
 
-    if (!is_text(text_of(take(&file, "format")), PROOF_FORMAT)) {
+    if (!is_text(format, PROOF_FORMAT) && !is_text(format, PROOF_FORMAT_WITH_PARTY)) {
         (void)explain(ret_detail, APM_ERR_BAD_INPUT,
                       "its \"format\" is not " PROOF_FORMAT
                       ": it is no proof, or needs a newer verifier");
@@ -353,6 +366,8 @@ struct proof *proof_from_json(const json_t *json, struct error_detail *ret_detai
     }
     struct proof *proof = mem_new(1, sizeof(*proof));
     read_file(&file, proof);
+    if (!is_text(format, proof_format_of(&proof->claim)))
+        refuse(&file, "format");
     if (fault.text[0] != 0) {
         (void)explain(ret_detail, APM_ERR_BAD_INPUT, "%s", fault.text);
         proof_destroy(&proof);

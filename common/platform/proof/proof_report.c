@@ -31,6 +31,14 @@ void proof_say_time(struct buf *out, const char *before, uint64_t time_ms)
     buf_printf(out, "%s%s.%03uZ", before, text, (unsigned)(time_ms % 1000));
 }
 
+static void say_keys(struct buf *out, const char *lead, const struct key *keys, uint32_t n)
+{
+    for (uint32_t i = 0; i < n; i++) {
+        buf_text(out, i == 0 ? lead : " and ");
+        buf_hex(out, span_of(keys[i].b, sizeof(keys[i].b)));
+    }
+}
+
 static void say_lease(struct buf *out, const struct claim *claim, const struct claim_times *times)
 {
     if (claim->state == CLAIM_FREE)
@@ -47,14 +55,10 @@ static void say_lease(struct buf *out, const struct claim *claim, const struct c
     proof_say_time(out, " to ", times->latest_ms);
     if (claim->state == CLAIM_HELD)
         proof_say_time(out, ", due to expire no earlier than ", times->expires_ms);
-}
-
-static void say_keys(struct buf *out, const char *lead, const struct key *keys, uint32_t n)
-{
-    for (uint32_t i = 0; i < n; i++) {
-        buf_text(out, i == 0 ? lead : " and ");
-        buf_hex(out, span_of(keys[i].b, sizeof(keys[i].b)));
-    }
+    if (claim_names_party(claim))
+        say_keys(out, ", taken by the key ", &claim->issuer, 1);
+    if (claim->member[0] != 0)
+        buf_printf(out, " of the member %s", claim->member);
 }
 
 static void say_votes(struct buf *out, const struct claim_object *object)
@@ -90,6 +94,18 @@ static void say_object(struct buf *out, const struct claim *claim, const json_t 
     free(value);
 }
 
+static void say_actor(struct buf *out, const json_t *content)
+{
+    const char *actor = json_string_value(json_object_get(content, "actor"));
+
+    if (json_object_get(content, "acts_for") != NULL)
+        buf_printf(out, " by T0 and delivered by actor %s", actor);
+    else if (json_object_get(content, "submitted_for") != NULL)
+        buf_printf(out, " submitted as an act of T0 and delivered by actor %s", actor);
+    else if (actor != NULL)
+        buf_printf(out, " by actor %s", actor);
+}
+
 static void say_event(struct buf *out, const json_t *content)
 {
     const json_t *event = json_array_get(json_object_get(content, "events"), 0);
@@ -102,8 +118,7 @@ static void say_event(struct buf *out, const json_t *content)
         buf_printf(out, " %s", type);
     if (payload != NULL && strlen(payload) <= QUOTED_BYTES_MAX)
         buf_printf(out, " %s", payload);
-    if (actor != NULL)
-        buf_printf(out, " by actor %s", actor);
+    say_actor(out, content);
     buf_char(out, ',');
     free(payload);
 }
@@ -126,8 +141,7 @@ static void say_bundle(struct buf *out, const struct claim *claim, const json_t 
     uint32_t n_applied = 0;
 
     buf_printf(out, "bundle %s", hash_to_text(&claim->subject).text);
-    if (content != NULL)
-        buf_printf(out, " by actor %s", json_string_value(json_object_get(content, "actor")));
+    say_actor(out, content);
     buf_printf(out, " is final in namespace %s at height %" PRIu64 " with the outcomes ",
                claim->space, claim->height);
     for (uint32_t i = 0; i < claim->n_codes; i++)

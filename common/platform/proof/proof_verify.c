@@ -1,4 +1,4 @@
-/* The checks of a proof, in the order that docs/proofs.md gives. */
+/* The checks of a proof, in the order that docs/reference/proof-format.md gives. */
 #include "common/platform/proof/proof.h"
 
 #include <inttypes.h>

@@ -47,6 +47,11 @@ const char *proof_claim_name(enum claim_kind kind)
     return names[kind];
 }
 
+const char *proof_format_of(const struct claim *claim)
+{
+    return claim_names_party(claim) ? PROOF_FORMAT_WITH_PARTY : PROOF_FORMAT;
+}
+
 const char *proof_state_name(enum claim_state state)
 {
     static const char *const names[] = {
@@ -71,6 +76,12 @@ json_t *proof_outcomes_json(const struct claim *claim)
     return json;
 }
 
+static void set_word(json_t *json, const char *name, const char *word)
+{
+    if (word[0] != 0)
+        set(json, name, json_string(word));
+}
+
 static void set_lease(json_t *json, const struct claim *claim)
 {
     set(json, "resource", json_string(claim->resource));
@@ -82,12 +93,9 @@ static void set_lease(json_t *json, const struct claim *claim)
     set_hash(json, "lease_id", &claim->lease_id);
     set_number(json, "token", claim->token);
     set_number(json, "issued_ms", claim->issued_ms);
-}
-
-static void set_word(json_t *json, const char *name, const char *word)
-{
-    if (word[0] != 0)
-        set(json, name, json_string(word));
+    if (claim_names_party(claim))
+        set(json, "issuer", json_of_hex(claim->issuer.b, sizeof(claim->issuer.b)));
+    set_word(json, "member", claim->member);
 }
 
 static void set_keys(json_t *json, const char *name, const struct claim_keys *keys)
@@ -194,7 +202,7 @@ json_t *proof_to_json(const struct proof *proof)
 {
     json_t *json = json_object();
 
-    set(json, "format", json_string(PROOF_FORMAT));
+    set(json, "format", json_string(proof_format_of(&proof->claim)));
     set_hash(json, "chain", &proof->chain);
     set_number(json, "epoch", proof->epoch);
     set(json, proof_claim_name(proof->claim.kind), proof_claim_json(&proof->claim));

@@ -52,6 +52,10 @@ static void add_lease(struct hashing *hashing, const struct claim *claim,
     add_number(hashing, own->height);
     add_number(hashing, own->time_ms);
     add_number(hashing, own->expires_ms);
+    if (!claim_names_party(claim))
+        return;
+    hashing_add(hashing, span_of(claim->issuer.b, sizeof(claim->issuer.b)));
+    add_text(hashing, claim->member);
 }
 
 static void add_object(struct hashing *hashing, const struct claim *claim,

@@ -11,6 +11,7 @@
 
 #include "common/pure/cert/cert.h"
 #include "common/pure/event/approval.h"
+#include "common/pure/event/joint.h"
 #include "common/pure/proof/proof_verdict.h"
 
 #define CLAIM_NONCE_MAX 128u
@@ -50,6 +51,8 @@ struct claim {
     char holder[EVENT_HOLDER_MAX + 1];
     struct hash lease_id;
     uint64_t token, issued_ms;
+    struct key issuer; /* zero: the claim does not name the party */
+    char member[JOINT_NAME_MAX + 1];
 
     struct claim_object object; /* with `nonce` and `lease_id` */
 
@@ -76,6 +79,11 @@ bool claim_is_word(struct span text, size_t max);
 static inline bool claim_is_of_present(const struct claim *claim)
 {
     return claim->kind == CLAIM_LEASE || claim->kind == CLAIM_OBJECT;
+}
+
+static inline bool claim_names_party(const struct claim *claim)
+{
+    return !key_is_zero(&claim->issuer);
 }
 
 bool claim_eq(const struct claim *a, const struct claim *b);

@@ -33,6 +33,7 @@ static enum apm_err read_options(const struct invocation *invocation,
         .bundle = invocation->n_args > 0 ? invocation->args[0] : NULL,
         .with_content = has_option(invocation, OPTION_content),
         .without_voters = has_option(invocation, OPTION_without_voters),
+        .flags = has_option(invocation, OPTION_party) ? APM2_PROOF_PARTY : 0,
     };
     if (invocation->n_args + is_lease + is_object + has_option(invocation, OPTION_seq) != 1)
         return command_fail(
@@ -70,7 +71,7 @@ static enum apm_err open_session(const struct invocation *invocation,
         command_hint(error, READ_SESSION_DENIED_HINT);
         return error->err;
     }
-    if (!session_key_read(path != NULL ? path : cluster.actor_key, &key, &why))
+    if (!session_key_read(&cluster, &key, &why))
         return command_fail_detail(error, &why);
     enum apm_err err = read_session_open(invocation, &cluster, key, ret_session, error);
     apm2_key_close(&key);
@@ -83,7 +84,8 @@ static bool holds_proof(const char *path)
     struct buf text = {0};
     bool is_read = file_read(path, PROOF_FILE_BYTES_MAX, &text) == APM_OK;
     bool is_proof =
-        is_read && (text.size == 0 || strstr(buf_str(&text), "\"" PROOF_FORMAT "\"") != NULL);
+        is_read && (text.size == 0 || strstr(buf_str(&text), "\"" PROOF_FORMAT "\"") != NULL ||
+                    strstr(buf_str(&text), "\"" PROOF_FORMAT_WITH_PARTY "\"") != NULL);
 
     buf_release(&text);
     return is_proof;
@@ -200,6 +202,9 @@ int cmd_proof_get(const struct invocation *invocation)
 
     if (has_option(invocation, OPTION_without_voters) && !has_option(invocation, OPTION_object))
         return say_usage(invocation, "--without-voters goes with --object");
+    if (has_option(invocation, OPTION_party) && !has_option(invocation, OPTION_lease))
+        return say_usage(invocation,
+                         "--party goes with --lease; for a record, --content names its key");
     if (has_option(invocation, OPTION_observation) || has_option(invocation, OPTION_kind) ||
         has_option(invocation, OPTION_member) || has_option(invocation, OPTION_complete))
         return prove_observation(invocation);

@@ -148,7 +148,7 @@ void prove_record(struct reads *reads, const struct asker *asker, const struct p
     } else if (!record_proof_first(target, &first)) {
         reads_refuse(reads, asker, APM_ERR_CORRUPT, "its block cannot be read", NULL);
     } else if (!reads_may(reads, asker, first.space) && !is_sealed_anchor(&first)) {
-        reads_refuse(reads, asker, APM_ERR_DENIED, "this actor may not read the namespace", NULL);
+        reads_deny(reads, asker, true, "this actor may not read the namespace", NULL);
     } else if (wish->is_content) {
         send_content(reads, asker, &first, wish->content_from);
     } else {

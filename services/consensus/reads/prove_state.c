@@ -80,7 +80,7 @@ void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind
     struct claim claim = {.kind = kind};
     struct claim_signature own = {.height = replica_height(reads->replica),
                                   .time_ms = reads_state_ms(reads)};
-    struct lease_view lease;
+    struct lease_view lease = {.token = 0};
     char message[ID_BYTES_MAX + 32];
 
     if (!read_question(args, &claim)) {
@@ -99,6 +99,10 @@ void prove_state(struct reads *reads, const struct asker *asker, enum claim_kind
         authority_find_lease(authority, log_text(claim.space), log_text(claim.resource), &lease) &&
         lease.over_at_ms > own.time_ms) /* READ 6 */
         take_lease(&lease, &claim, &own);
+    if (claim.state != CLAIM_FREE && query_flag(args, "party")) {
+        claim.issuer = lease.issuer;
+        memcpy(claim.member, lease.member.text, sizeof(claim.member));
+    }
     json_t *more = kind == CLAIM_OBJECT ? take_object(authority, &claim) : NULL;
     if (kind == CLAIM_OBJECT && query_flag(args, "votes")) /* older clients cannot read them */
         authority_claim_votes(authority, log_text(claim.space), &claim.object);

@@ -73,12 +73,21 @@ static bool name_present(const struct apm2_proof_options *options, struct claim 
                      sizeof(claim->resource), ret_detail);
 }
 
+static uint64_t flags_of(const struct apm2_proof_options *options)
+{
+    return options->size >= sizeof(*options) ? options->flags : 0;
+}
+
 static bool name_claim(const struct apm2_proof_options *options, const char *space,
                        struct claim *claim, struct apm2_error_detail *ret_detail)
 {
     if (options->size < offsetof(struct apm2_proof_options, without_voters))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
                          "size: set it to sizeof(struct apm2_proof_options)");
+    const bool is_of_lease = options->resource != NULL && options->object == NULL;
+    if (flags_of(options) != 0 && (flags_of(options) != APM2_PROOF_PARTY || !is_of_lease))
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT,
+                         "flags: must be 0, or APM2_PROOF_PARTY for the proof of a resource");
     if (!take_word(options->space != NULL ? options->space : space, "a namespace's name",
                    claim->space, sizeof(claim->space), ret_detail))
         return false;
@@ -113,6 +122,7 @@ struct apm2_call *call_proof(struct apm2_session *session, const struct apm2_pro
         question.without_voters =
             options->size > offsetof(struct apm2_proof_options, without_voters) &&
             options->without_voters;
+        question.with_party = flags_of(options) == APM2_PROOF_PARTY;
         question.owner = &call->task;
         *fetch_of(call) = proof_fetch_new(&question, options->with_content, timeout_ms);
     }

@@ -15,8 +15,8 @@ json_t *proof_question_args(const struct proof_question *question)
 
     switch (claim->kind) {
     case CLAIM_LEASE:
-        return json_pack("{s:s, s:s, s:s}", "namespace", claim->space, "resource", claim->resource,
-                         "nonce", claim->nonce);
+        return json_pack("{s:b, s:s, s:s, s:s}", "party", question->with_party, "namespace",
+                         claim->space, "resource", claim->resource, "nonce", claim->nonce);
     case CLAIM_OBJECT:
         return json_pack("{s:b, s:s, s:s, s:s}", "votes", !question->without_voters, "namespace",
                          claim->space, "name", claim->object.name, "nonce", claim->nonce);
@@ -183,6 +183,13 @@ uint64_t proof_witness_hear(struct proof_witness *witness, const struct proof_qu
     bool is_sound = witness->unchecked != NULL ? read_epochs(witness, body)
                                                : read_answer(witness, question, body);
     json_decref(body);
+    if (is_sound && question->with_party && witness->unchecked->claim.state != CLAIM_FREE &&
+        !claim_names_party(&witness->unchecked->claim)) {
+        (void)apm2_fail(
+            &witness->refusal, APM_ERR_PROGRAM_TOO_OLD,
+            "the validators run a version whose proofs name no party: upgrade them first");
+        return fail(witness);
+    }
     return is_sound ? check(witness, question, now_ms) : fail(witness);
 }
 

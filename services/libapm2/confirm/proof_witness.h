@@ -16,7 +16,7 @@ struct proof_question {
     /* Its kind and the names that select it: namespace, resource or object, and nonce; namespace
      * and seq; or the bundle's id as subject. */
     struct claim claim;
-    bool without_voters;
+    bool without_voters, with_party;
     uint64_t began_ms;
 };
 

@@ -6,7 +6,7 @@
     report = apm2_proof.verify(text, genesis, nonce="4711")
     print(report["sentence"])
 
-It shares no code with libapm2, and follows docs/proofs.md. From a shell:
+It shares no code with libapm2, and follows docs/reference/proof-format.md. From a shell:
 python3 -m apm2_proof FILE --genesis FILE
 """
 

@@ -8,6 +8,7 @@ from typing import Any
 from ._binary import Reader, Unreadable, digest, hashed, record
 from ._document import Object
 from ._evidence import records_of
+from ._outcomes import CODES
 from ._text import NUMBER_MAX
 from ._verdicts import NotValid, require
 
@@ -95,7 +96,13 @@ def _content(proof: Object, data: bytes) -> Object:
     require(body["chain"].hex() == proof["chain"], "OTHER_CONTENT")
     require(body["n_events"] == len(events), "OTHER_CONTENT")
     require(len(events) == end if "bundle" in proof else len(events) >= end, "OTHER_CONTENT")
-    return {"actor": body["actor"].hex(), "events": list(map(_event, events[claim.position : end]))}
+    shown: Object = {"actor": body["actor"].hex()}
+    with suppress(Unreadable):
+        if record("event", events[0])["type"] == b"RootActsApproved":
+            # Only the bundle's first outcome shows that T0's approval was accepted.
+            is_accepted = claim.position == 0 and claim.codes[0] == CODES["APPLIED"]
+            shown["acts_for" if is_accepted else "submitted_for"] = "t0"
+    return shown | {"events": list(map(_event, events[claim.position : end]))}
 
 
 def _object_value(proof: Object) -> Object | None:

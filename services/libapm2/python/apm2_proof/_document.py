@@ -11,6 +11,7 @@ from ._outcomes import CODES
 from ._verdicts import NotValid
 
 FORMAT = "apm2-proof/1"
+FORMAT_WITH_PARTY = "apm2-proof/2"
 FILE_BYTES_MAX = 16 * 2**20
 STATES = ("free", "held", "ending")
 
@@ -105,6 +106,7 @@ _OPTIONAL: dict[str, dict[str, Check]] = {
     },
 }
 _HOLDER = {"holder": _word(128), "lease_id": _HASH, "token": _number(), "issued_ms": _TIME}
+_ISSUER = _matching("(?!0{64})[0-9a-f]{64}")
 _CERTIFICATE = {
     "chain_before": _HASH,
     "first_seq": _number(),
@@ -140,7 +142,9 @@ def _object_members(claim: Object) -> dict[str, Check]:
 
 def _check_members(proof: Object) -> None:
     kind = kind_of(proof)
-    members = {"format": FORMAT.__eq__, "chain": _HASH, "epoch": _number(), kind: _is_object}
+    has_party = kind == "lease" and _is_object(proof[kind]) and "issuer" in proof[kind]
+    expected = FORMAT_WITH_PARTY if has_party else FORMAT
+    members = {"format": expected.__eq__, "chain": _HASH, "epoch": _number(), kind: _is_object}
     if kind not in OF_PRESENT and "certificate" in proof:
         members["certificate"] = _is_object
     else:
@@ -152,6 +156,8 @@ def _check_members(proof: Object) -> None:
     has_holder = kind == "lease" and proof[kind].get("state") != "free"
     claim = {"namespace": _word(64), **_CLAIMS[kind], **(_HOLDER if has_holder else {})}
     claim |= _object_members(proof[kind]) if kind == "object" else {}
+    if has_holder and has_party:
+        claim |= {"issuer": _ISSUER} | ({"member": _word(32)} if "member" in proof[kind] else {})
     _check(proof[kind], "the claim", claim)
     if "certificate" in proof:
         _check(proof["certificate"], "the certificate", _CERTIFICATE)
@@ -172,7 +178,7 @@ def parse(data: bytes | str) -> Any:
 
 
 def checked(proof: Any) -> Object:
-    if not isinstance(proof, dict) or proof.get("format") != FORMAT:
+    if not isinstance(proof, dict) or proof.get("format") not in (FORMAT, FORMAT_WITH_PARTY):
         raise NotValid(
             "MALFORMED",
             f'its "format" is not {FORMAT}: it is no proof, or needs a newer verifier',

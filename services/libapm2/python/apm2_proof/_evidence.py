@@ -48,6 +48,8 @@ def statement(proof: Object, own: Object) -> bytes:
         fields += _counted(claim.get("holder", "")) + bytes.fromhex(claim.get("lease_id", "0" * 64))
         fields += u64(claim.get("token", 0), claim.get("issued_ms", 0))
         fields += u64(own["height"], own["time_ms"], own.get("expires_ms", 0))
+        if "issuer" in claim:
+            fields += bytes.fromhex(claim["issuer"]) + _counted(claim.get("member", ""))
     elif kind == "object":
         fields += _counted(claim["name"], claim["nonce"])
         fields += u64(claim["revision"], claim.get("created_revision", 0), claim.get("changes", 0))

@@ -25,6 +25,10 @@ def _lease(lease: Object) -> str:
     text += f" at some time from {_time(lease['earliest_ms'])} to {_time(lease['latest_ms'])}"
     if lease["state"] == "held":
         text += f", due to expire no earlier than {_time(lease['expires_ms'])}"
+    if "issuer" in lease:
+        text += f", taken by the key {lease['issuer']}"
+    if "member" in lease:
+        text += f" of the member {lease['member']}"
     return text
 
 
@@ -49,6 +53,14 @@ def _votes(claim: Object) -> str:
     return text + "".join(f", {vote} from {' and '.join(claim[vote])}" for vote in cast)
 
 
+def _actor(content: Object) -> str:
+    if "acts_for" in content:
+        return f"by T0 and delivered by actor {content['actor']}"
+    if "submitted_for" in content:
+        return f"submitted as an act of T0 and delivered by actor {content['actor']}"
+    return f"by actor {content['actor']}"
+
+
 def _event(content: Object) -> str:
     event = content["events"][0]
     words = ["the event" if "actor" in content else "the derived event"]
@@ -58,7 +70,7 @@ def _event(content: Object) -> str:
         payload = show(event["payload"])
         words += [payload] if len(payload.encode()) <= _QUOTED_BYTES_MAX else []
     if "actor" in content:
-        words.append(f"by actor {content['actor']}")
+        words.append(_actor(content))
     return " ".join(words)
 
 
@@ -77,7 +89,7 @@ def _bundle(bundle: Object, content: Object | None) -> str:
         names = outcomes_of(outcomes)
         n_applied = names.count("APPLIED")
         outcomes = f"{n_applied} APPLIED and {len(names) - n_applied} rejected"
-    actor = "" if content is None else f" by actor {content['actor']}"
+    actor = "" if content is None else f" {_actor(content)}"
     return (
         f"bundle {bundle['id']}{actor} is final in namespace {bundle['namespace']} "
         f"at height {bundle['height']} with the outcomes {outcomes}"
