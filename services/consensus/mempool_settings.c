@@ -1,6 +1,10 @@
 /* The limits of the mempool, from the settings and the number of validators. */
 #include "services/consensus/node.h"
 
+/* The setting may be lower, but a mempool has to hold the largest bundle beside small ones. */
+#define BYTES_MIN (UINT64_C(2) * MIB)
+_Static_assert(BYTES_MIN > LARGE_BUNDLE_BYTES_MAX, "the largest bundle fits");
+
 /* Of the mempool's bytes; always room for one bundle. */
 static uint64_t part_of(uint64_t bytes, uint32_t n)
 {
@@ -26,6 +30,8 @@ struct mempool_limits mempool_settings(const struct node *node)
 
     limits.bundles_max = (uint32_t)conf_u64(conf, SETTING_mempool_bundles);
     limits.bytes_max = conf_bytes(conf, SETTING_mempool_bytes);
+    if (limits.bytes_max < BYTES_MIN)
+        limits.bytes_max = BYTES_MIN;
     limits.client_bundles_max = (uint32_t)conf_u64(conf, SETTING_quota_per_origin);
     limits.client_bytes_max = part_of(limits.bytes_max, 2);
     set_parts(node, &limits);

@@ -69,7 +69,8 @@ lie() {
     at_exit kill "$false_pid"
 }
 
-# come_back: $line is what its anti-entropy says of having caught up.
+# come_back: $line is what its anti-entropy says of having caught up. False: anti-entropy started so
+# late that consensus has fetched the blocks alone, and the round has to be repeated.
 come_back() {
     began_ms=$(now_ms)
     before=$(wc -l <"$log") # only what it logs from now on counts
@@ -77,6 +78,10 @@ come_back() {
         fail "dev restart $away: $(tail -n 1 "$WORK/restart")"
     wait_until 120 "$away at height $target" has_caught_up "$away"
     caught_up_ms=$(($(now_ms) - began_ms))
+    if ! says event=catching_up; then
+        line="consensus caught up alone"
+        return 1
+    fi
     wait_until 30 "$away's anti-entropy saying that it has caught up" says event=caught_up
     line=$(new_lines | grep event=caught_up | tail -n 1)
     line=${line#*event=caught_up }
@@ -114,7 +119,7 @@ meet_liar() {
         note "$line"
         assert_no_honest_peer_struck
         kill "$false_pid" && wait "$false_pid" 2>/dev/null
-        ! "$3" || return 0
+        ! { says event=caught_up && "$3"; } || return 0
     done
     fail "$liar had no turn to $1 in $round rounds: $(tail -n 1 "$WORK/false_peer")"
 }
@@ -160,7 +165,12 @@ missed=$(missed_votes "$away" "$witness")
 APM2_LIMIT_S=30 apm2 --node "$liar" service stop anti-entropy >"$WORK/liar" 2>&1 ||
     fail "service stop: $(<"$WORK/liar")"
 lie forge
-come_back
+for round in 1 2 3 4; do
+    ! come_back || break
+    ((round < 4)) || fail "$line in $round rounds"
+    send_away
+    make_blocks "forge-$round" "$blocks"
+done
 note "$line"
 wait_until 30 "$away naming $liar a liar" is_named
 note "$(new_lines | grep event=peer_struck | grep -m 1 -o 'peer=.*')"
@@ -208,19 +218,23 @@ set_sizes() {
     done
 }
 
-send_away
-make_blocks unproven "$unproven"
-for node in "${NODES[@]}"; do
-    [[ $node != "$away" ]] || continue
-    wait_until 30 "$node's rows" has_recorded "$node"
-    query_as_admin "$node" "UPDATE committed SET proof = NULL
-        WHERE height > $height AND height < $target" || fail "$node keeps its proofs"
+for round in 1 2 3 4; do
+    send_away
+    make_blocks "unproven-$round" "$unproven"
+    for node in "${NODES[@]}"; do
+        [[ $node != "$away" ]] || continue
+        wait_until 30 "$node's rows" has_recorded "$node"
+        query_as_admin "$node" "UPDATE committed SET proof = NULL
+            WHERE height > $height AND height < $target" || fail "$node keeps its proofs"
+    done
+    set_sizes + || fail "the sizes stay"
+    come_back
+    note "$line"
+    assert_no_honest_peer_struck
+    set_sizes - || fail "the sizes stay wrong"
+    ! says event=caught_up || break
+    ((round < 4)) || fail "$line in $round rounds"
 done
-set_sizes + || fail "the sizes stay"
-come_back
-note "$line"
-assert_no_honest_peer_struck
-set_sizes - || fail "the sizes stay wrong"
 
 assert_agreement
 assert_nothing_lost

@@ -406,6 +406,34 @@ START_TEST(idle_time_is_not_silence)
 }
 END_TEST
 
+static bool has_answered_slowly;
+
+/* Takes a while, as loading a large state does, and then asks again. */
+static void on_answer_slowly(void *db, enum apm_err err, const struct db_rows *rows)
+{
+    (void)rows;
+    ck_assert_int_eq(err, APM_OK);
+    (void)poll(NULL, 0, 300);
+    run(db, SLEEP, NULL);
+    db_flush(db);
+    has_answered_slowly = true;
+}
+
+START_TEST(a_slow_callback_is_not_the_servers_silence)
+{
+    migrated();
+    struct db *db = connected();
+    const uint64_t due_ms = clock_mono_ms() + 300 + setup_of().timeout_ms;
+
+    db_run(db, &(struct db_call){ONE, 0, NULL, on_answer_slowly, db});
+    db_flush(db);
+    while (!has_answered_slowly)
+        turn(db);
+    ck_assert_uint_ge(db_deadline_ms(db), due_ms);
+    db_destroy(&db);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *db = suite_create("db");
@@ -428,6 +456,7 @@ static Suite *suite(void)
     tcase_add_loop_test(tc, a_commit_is_what_the_server_says, 0, 3);
     tcase_add_test(tc, a_silent_server_is_dropped_and_tried_again);
     tcase_add_test(tc, idle_time_is_not_silence);
+    tcase_add_test(tc, a_slow_callback_is_not_the_servers_silence);
     suite_add_tcase(db, tc);
     return db;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/platform/db/db_open.h"
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/one_line.h"
 #include "common/pure/base/must.h"
@@ -168,14 +169,17 @@ void db_set_up(struct db *db)
 }
 
 /* A server that is silent with work in flight counts as gone, whatever TCP reports:
- * statement_timeout cannot fire on a dead host. */
+ * statement_timeout cannot fire on a dead host. The time that an answer's callback has just taken
+ * does not count. */
 static void check_silence(struct db *db)
 {
     if (db->n_pending == 0)
         db->heard_ms = 0;
     else if (db->heard_ms == 0)
         db->heard_ms = db->now_ms;
-    else if (db->now_ms - db->heard_ms >= db->setup.timeout_ms)
+    else if (db->heard_ms == db->now_ms)
+        db->heard_ms = clock_mono_ms();
+    else if (db->now_ms >= db->heard_ms + db->setup.timeout_ms)
         db_give_up(db, APM_ERR_DB_UNREACHABLE, "the server does not answer");
 }
 

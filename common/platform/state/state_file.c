@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/mem.h"
+#include "common/platform/os/thread.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
@@ -18,6 +19,7 @@
 #define NAME_FORM "%012" PRIu64 ".state"
 /* The pieces begin at a page. */
 #define HEAD_BYTES 4096u
+#define SLOW_TO_FREE_BYTES ((off_t)16 * MIB)
 
 /* Numbers are big endian. The rest of the head's page is zero. */
 struct head {
@@ -96,6 +98,42 @@ uint64_t state_folder_next(const char *data_dir, uint64_t after)
     }
     (void)closedir(folder);
     return next;
+}
+
+/* ---- removing ---- */
+
+static void *close_and_free(void *fd)
+{
+    (void)close(*(int *)fd);
+    free(fd);
+    return NULL;
+}
+
+/* The last close of a removed file frees its blocks, which can take a second for each GiB. All
+ * validators do that at the same moment, so a thread waits for it instead of the loop that votes.
+ */
+static void close_aside(int fd)
+{
+    int *copy = mem_new(1, sizeof(*copy));
+    pthread_t thread;
+    struct stat info;
+
+    *copy = fd;
+    if (fstat(fd, &info) == 0 && info.st_nlink == 0 && info.st_size >= SLOW_TO_FREE_BYTES &&
+        thread_start(&thread, close_and_free, copy))
+        (void)pthread_detach(thread);
+    else
+        (void)close_and_free(copy);
+}
+
+enum apm_err state_file_remove(const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    const enum apm_err err = unlink(path) == 0 || errno == ENOENT ? APM_OK : err_of_errno(errno);
+
+    if (fd >= 0)
+        close_aside(fd);
+    return err;
 }
 
 /* ---- reading ---- */
@@ -177,8 +215,8 @@ enum apm_err state_file_open(const char *path, struct state_file *ret_file,
 
 void state_file_close(struct state_file *file)
 {
-    if (file->tail != NULL)
-        (void)close(file->fd);
+    if (file->tail != NULL && file->fd >= 0)
+        close_aside(file->fd);
     free(file->tail);
     *file = (struct state_file){0};
 }

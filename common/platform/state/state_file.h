@@ -45,6 +45,9 @@ struct state_file {
 WARN_UNUSED enum apm_err state_file_open(const char *path, struct state_file *ret_file,
                                          struct error_detail *ret_detail);
 void state_file_close(struct state_file *file);
+/* Removes a state or a draft without waiting until its blocks are free. A missing file is no error.
+ */
+enum apm_err state_file_remove(const char *path);
 
 /* Reads state_piece_size() bytes, and checks them. CORRUPT: they are not that piece. */
 WARN_UNUSED enum apm_err state_file_piece(const struct state_file *file, uint32_t number,

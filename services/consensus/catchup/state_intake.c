@@ -158,7 +158,7 @@ void state_intake_end(struct state_intake *intake)
     intake->trouble.text[0] = 0;
     intake->pause_ms = 0;
     if (!intake->is_draft_gone)
-        (void)unlink(state_path_named(data_dir_of(intake), DRAFT_NAME).text);
+        (void)state_file_remove(state_path_named(data_dir_of(intake), DRAFT_NAME).text);
     intake->is_draft_gone = true;
 }
 

@@ -270,9 +270,12 @@ static void begin(struct epochs *epochs, uint64_t now_ms)
     visit->next_ms = now_ms + PAUSE_MS;
     if (card == NULL)
         return;
-    const struct client_target target = {card->address, card->client_port,
-                                         &card->services[CARD_CONSENSUS].curve, CLIENT_QUEUE_FEW,
-                                         false};
+    const struct client_target target = {card->address,
+                                         card->client_port,
+                                         &card->services[CARD_CONSENSUS].curve,
+                                         CLIENT_QUEUE_FEW,
+                                         false,
+                                         NULL};
     if (client_connection_new(epochs->env->zmq, &target, &visit->line) != APM_OK)
         return;
     visit->is_asked = visit->awaits_epochs = false;

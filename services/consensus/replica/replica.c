@@ -1,3 +1,4 @@
+#include "common/pure/governance/rules.h"
 #include "services/consensus/replica/replica_parts.h"
 
 #define ALIGNMENT 64u
@@ -83,12 +84,25 @@ static uint64_t work_of(const struct replica *replica, const struct executed *ex
     return WORK_OF_BLOCK + executed->codes.size + executed->n_derived + n_bytes / KIB;
 }
 
+/* Work counts KiB, and a cell is smaller. If each cell counted, a store that grows by large values
+ * would never reach its next point. All validators have to save at the same blocks, so older rules
+ * keep that count. */
+static uint64_t weight_of_objects(const struct replica *replica,
+                                  const struct authority_counts *counts)
+{
+    const uint64_t n_kib = counts->object_cells / (KIB / OBJECT_CELL_BYTES);
+
+    if (replica_header(replica)->rules_version < RULES_ROOM)
+        return counts->object_cells;
+    return n_kib > counts->objects ? n_kib : counts->objects;
+}
+
 /* Doubles with the state, so that saving takes a bounded share of the time. */
 static uint64_t work_between_points(const struct replica *replica)
 {
     const struct authority_counts counts = authority_count(replica_authority(replica));
     uint64_t n_entries = (uint64_t)counts.leases + counts.capabilities + counts.actors +
-                         counts.waiters + counts.object_cells;
+                         counts.waiters + weight_of_objects(replica, &counts);
     uint64_t step = replica->state_interval;
 
     while (step <= n_entries / 2)

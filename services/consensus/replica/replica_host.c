@@ -67,6 +67,8 @@ static enum apm_err begin(struct replica_host *host, const struct genesis *genes
         .limits = {.leases = (uint32_t)genesis->parameters.leases_max,
                    .capabilities = (uint32_t)genesis->parameters.capabilities_max,
                    .actors = (uint32_t)genesis->parameters.actors_max,
+                   .objects = (uint32_t)genesis->parameters.objects_max,
+                   .object_cells = (uint32_t)genesis->parameters.object_cells_max,
                    .expiry_heights_max = (uint32_t)genesis->parameters.bundle_expiry_heights_max},
         .time_ahead_max_ms = genesis->parameters.time_ahead_max_ms,
         .grants = grants,

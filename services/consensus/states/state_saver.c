@@ -212,7 +212,9 @@ enum apm_err state_saver_begin(struct state_saver *saver, const struct replica *
     if (saver->waiting.pid != 0)
         dismiss_waiting(saver);
     saver->waiting.height = replica_height(replica);
+    const uint64_t before_ms = clock_mono_ms();
     enum apm_err err = fork_child(replica, data_dir, &saver->waiting.pid);
+    saver->waiting.pause_ms = clock_mono_ms() - before_ms;
     let_begin(saver);
     return err;
 }
@@ -231,6 +233,7 @@ bool state_saver_reap(struct state_saver *saver, struct saver_result *ret_result
     *ret_result = (struct saver_result){
         .height = child->height,
         .took_ms = clock_mono_ms() - child->began_ms,
+        .pause_ms = child->pause_ms,
         .err = has_exited ? (enum apm_err)WEXITSTATUS(status) : APM_ERR_FAILED,
         .signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0,
     };

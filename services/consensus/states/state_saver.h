@@ -22,6 +22,7 @@ struct saver_child {
     pid_t pid; /* 0: there is none */
     uint64_t height;
     uint64_t began_ms;
+    uint64_t pause_ms; /* for which the fork stopped the node */
 };
 
 /* All zero: idle. */
@@ -37,7 +38,7 @@ WARN_UNUSED enum apm_err state_saver_begin(struct state_saver *saver, const stru
 
 struct saver_result {
     uint64_t height;
-    uint64_t took_ms;
+    uint64_t took_ms, pause_ms;
     enum apm_err err; /* OK: the file is durable */
     int signal;       /* that ended the child; 0: none */
 };

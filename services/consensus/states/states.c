@@ -1,8 +1,5 @@
 #include "services/consensus/states/states.h"
 
-#include <errno.h>
-#include <unistd.h>
-
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/pure/governance/rules.h"
@@ -29,8 +26,9 @@ static void remove_file(struct states *states, uint64_t height)
 
     if (state != NULL)
         state->has_file = false;
-    if (unlink(path.text) != 0 && errno != ENOENT)
-        LOG_WARN("state_not_removed", F_STR("path", path.text), F_ERR(err_of_errno(errno)));
+    const enum apm_err err = state_file_remove(path.text);
+    if (err != APM_OK)
+        LOG_WARN("state_not_removed", F_STR("path", path.text), F_ERR(err));
 }
 
 void states_remove_spare(struct states *states)
@@ -141,7 +139,8 @@ static enum apm_err take_file(struct states *states, const struct saver_result *
         return err;
     state_book_add(&states->book, &file.manifest)->has_file = true;
     LOG_INFO("state_saved", F_U64("height", result->height), F_HASH("state", &file.manifest.id),
-             F_U64("bytes", file.manifest.size), F_U64("ms", result->took_ms));
+             F_U64("bytes", file.manifest.size), F_U64("ms", result->took_ms),
+             F_U64("pause_ms", result->pause_ms));
     state_file_close(&file);
     states->save_error = APM_OK;
     return APM_OK;
@@ -160,8 +159,8 @@ void states_reap(struct states *states)
         }
         note_failure(states, &result);
         /* A child that was killed may have left either. */
-        (void)unlink(state_path_named(data_dir(states), STATE_SAVER_DRAFT).text);
-        (void)unlink(state_path_of(data_dir(states), result.height).text);
+        (void)state_file_remove(state_path_named(data_dir(states), STATE_SAVER_DRAFT).text);
+        (void)state_file_remove(state_path_of(data_dir(states), result.height).text);
     }
 }
 

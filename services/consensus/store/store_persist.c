@@ -293,6 +293,11 @@ void store_watch_journal(struct store *store, uint64_t now_ms)
     if (persist->journal_ms == 0 || persist->is_journal_hung ||
         now_ms < persist->journal_ms + JOURNAL_HANGS_MS)
         return;
+    /* The loop may have been too busy to hear of the write's end, as while it loads a state. */
+    const uint64_t began_ms = persist->journal_ms;
+    persist_on_journal(store);
+    if (persist->journal_ms != began_ms)
+        return;
     persist->is_journal_hung = true;
     LOG_WARN(
         "journal_hangs",

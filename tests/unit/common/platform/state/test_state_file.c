@@ -36,6 +36,28 @@ START_TEST(a_file_is_read_as_written_even_without_its_name)
 }
 END_TEST
 
+/* A thread closes it, so the last loop waits for that. */
+START_TEST(a_large_removed_file_is_read_until_it_is_closed)
+{
+    struct made_up_state state = {.record = {.height = HEIGHT, .size = 100}};
+    const struct state_path path = state_path_of(data_dir, HEIGHT);
+    struct state_file file;
+    struct stat info;
+
+    made_up_file(&state, DEBTS);
+    ck_assert_int_eq(state_file_open(path.text, &file, NULL), APM_OK);
+    ck_assert_int_eq(truncate(path.text, 64 * MIB), 0);
+    ck_assert_int_eq(state_file_remove(path.text), APM_OK);
+    ck_assert_int_eq(state_file_remove(path.text), APM_OK);
+    ck_assert_int_eq(read_all(), APM_ERR_NOT_FOUND);
+    ck_assert_int_eq(state_file_piece(&file, 0, piece), APM_OK);
+    const int fd = file.fd;
+    state_file_close(&file);
+    while (fstat(fd, &info) == 0)
+        (void)usleep(1000);
+}
+END_TEST
+
 START_TEST(every_changed_or_missing_byte_is_found)
 {
     struct made_up_state state = {.record = {.height = HEIGHT, .size = 100}};
@@ -103,6 +125,7 @@ END_TEST
 
 UNIT_MAIN("state_file", data_dir_make, data_dir_remove, {
     tcase_add_test(tc, a_file_is_read_as_written_even_without_its_name);
+    tcase_add_test(tc, a_large_removed_file_is_read_until_it_is_closed);
     tcase_add_test(tc, every_changed_or_missing_byte_is_found);
     tcase_add_test(tc, a_resumed_draft_keeps_its_pieces_and_loses_its_excess);
     tcase_add_test(tc, only_state_files_are_listed_and_in_order);

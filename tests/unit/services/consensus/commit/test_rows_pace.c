@@ -1,4 +1,4 @@
-/* When rows go to the database, with the times of docs/guarantees.md. */
+/* When rows go to the database, with the times of docs/reference/worst-cases.md. */
 #include "tests/support/unit.h"
 
 #include "common/pure/base/ids.h"

@@ -1,6 +1,6 @@
 /*
  * Turns across blocks. Senders keep a number of bundles under way, and a leader makes one block
- * after another. The expected shares and waits are those of docs/guarantees.md.
+ * after another. The expected shares and waits are those of docs/reference/worst-cases.md.
  */
 #include "tests/support/unit.h"
 

@@ -3,6 +3,7 @@
 
 #include "tests/support/authority_history.h"
 #include "tests/support/golden.h"
+#include "tests/support/object_rig.h"
 #include "tests/support/state_sample.h"
 
 #define STATE_BYTES_MAX (256u * KIB)
@@ -232,6 +233,23 @@ START_TEST(points_are_further_apart_when_the_state_is_large)
 }
 END_TEST
 
+/* The object has 20 KiB in 80 cells, and each block counts 10. */
+START_TEST(large_values_count_by_their_kib)
+{
+    const uint64_t rules = RULES_ROOM - (uint64_t)_i;
+
+    config.state_interval = 10;
+    n_validators = 4;
+    struct world *world = world_with((struct authority_limits){.leases = 16});
+    world->rules = rules;
+    ck_assert_int_eq(EDIT(world, 0, put_of("a", 20 * KIB - 1)), OUTCOME_APPLIED);
+    n_points = 0;
+    for (uint32_t i = 0; i < 40; i++)
+        (void)world_apply(world);
+    ck_assert_uint_eq(n_points, rules < RULES_ROOM ? 5 : 20);
+}
+END_TEST
+
 START_TEST(debts_come_back_on_another_clock)
 {
     struct world *world = world_under(rules_known);
@@ -261,5 +279,6 @@ UNIT_MAIN("replica_state", fixture, worlds_end, {
     tcase_add_test(tc, no_state_is_saved_between_a_recovery_and_its_block);
     tcase_add_test(tc, the_last_roots_and_the_header_come_back);
     tcase_add_test(tc, points_are_further_apart_when_the_state_is_large);
+    tcase_add_loop_test(tc, large_values_count_by_their_kib, 0, 2);
     tcase_add_test(tc, debts_come_back_on_another_clock);
 })
