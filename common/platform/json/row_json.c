@@ -22,6 +22,7 @@ static void append_value(struct buf *text, const struct row_field *field,
 
     switch (field->kind) {
     case ROW_TEXT:
+    case ROW_NOTE:
         buf_json_string(text, value->bytes);
         return;
     case ROW_HEX:

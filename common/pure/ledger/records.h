@@ -21,9 +21,10 @@
 #define OUTCOMES_VERSION 1u
 
 /* Sizes that no block's outcomes exceed. An event record has at least 46 bytes, and a derived one
- * less than 700. The bundles derive at most three records for 20 units of cost, and the upkeep and
+ * less than 660. The bundles derive at most three records for 20 units of cost, and the upkeep and
  * the queues 4,000 in all (cost.h). Records about objects may be longer. Steps still derive fewer
- * bytes for their cost, and the 1,500 ends and lapses of a block less than 2 KiB each. */
+ * bytes for their cost, and the 1,500 ends and lapses of a block less than 2 KiB each. Each
+ * grant may add a PartyNamed of 300 bytes. */
 #define BLOCK_EVENTS_MAX (BLOCK_BYTES_MAX / 46u)
 #define OUTCOMES_BYTES_MAX (32u * MIB)
 

@@ -91,8 +91,10 @@ void row_write(const struct row *row, struct writer *facts, struct writer *detai
         const struct row_field *field = &layout->fields[i];
         if (field->kind == ROW_TEXT || field->kind == ROW_HEX)
             quick_write_bin(facts, row->values[i].bytes);
-        else
+        else if (field->kind != ROW_NOTE)
             quick_write_u64(field->role == ROLE_FACT ? facts : details, row->values[i].number);
+        else if (row->values[i].bytes.size > 0)
+            quick_write_str(facts, row->values[i].bytes);
     }
 }
 
@@ -107,8 +109,10 @@ bool row_read(enum row_table table, struct reader *facts, struct reader *details
         struct row_value *value = &row.values[i];
         if (field->kind == ROW_TEXT || field->kind == ROW_HEX)
             value->bytes = reader_bin(facts, ROW_FACTS_BYTES_MAX);
-        else
+        else if (field->kind != ROW_NOTE)
             value->number = reader_u64(field->role == ROLE_FACT ? facts : details);
+        else if (reader_peek(facts) == READER_STR) /* the next row begins with a bin */
+            value->bytes = reader_str(facts, ID_BYTES_MAX);
         if (field->kind == ROW_HEX && value->bytes.size != 0 &&
             value->bytes.size != sizeof(struct hash))
             return false;

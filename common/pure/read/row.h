@@ -16,7 +16,8 @@ enum row_table { ROWS_LEASES, ROWS_CAPABILITIES, ROWS_ACTORS };
 
 enum row_kind {
     ROW_TEXT,
-    ROW_HEX, /* 32 bytes; none if they are all zero */
+    ROW_HEX,  /* 32 bytes; none if they are all zero */
+    ROW_NOTE, /* a last text, which takes no bytes if it is empty; see READ_PARTIES */
     ROW_NUMBER,
     ROW_FLAG,
     ROW_CHOICE, /* a number that stands for one of the field's names */
@@ -49,7 +50,8 @@ enum row_presence {
     F(LEASE_SEQ, "seq", NUMBER, FACT, IF_NEW, NULL)                                                \
     F(LEASE_SESSION, "session", HEX, FACT, IF_SET, NULL)                                           \
     F(LEASE_MEMBERS, "members", NUMBER, UPPER, IF_SET, NULL)                                       \
-    F(LEASE_PROVISIONAL, "provisional", FLAG, UPPER, IF_SET, NULL)
+    F(LEASE_PROVISIONAL, "provisional", FLAG, UPPER, IF_SET, NULL)                                 \
+    F(LEASE_MEMBER, "member", NOTE, FACT, IF_SET, NULL)
 
 #define CAPABILITY_FIELDS(F)                                                                       \
     F(CAPABILITY_ID, "id", TEXT, FACT, ALWAYS, NULL)                                               \
@@ -64,7 +66,8 @@ enum row_presence {
     F(CAPABILITY_N_LEASES, "leases", NUMBER, LOWER, ALWAYS, NULL)                                  \
     F(CAPABILITY_LEASES_LIMIT, "leases_max", NUMBER, FACT, IF_SET, NULL)                           \
     F(CAPABILITY_N_ACTORS, "actors", NUMBER, LOWER, ALWAYS, NULL)                                  \
-    F(CAPABILITY_ACTORS_LIMIT, "actors_max", NUMBER, FACT, IF_SET, NULL)
+    F(CAPABILITY_ACTORS_LIMIT, "actors_max", NUMBER, FACT, IF_SET, NULL)                           \
+    F(CAPABILITY_MEMBER, "member", NOTE, FACT, IF_SET, NULL)
 
 #define ACTOR_FIELDS(F)                                                                            \
     F(ACTOR_KEY, "key", HEX, FACT, ALWAYS, NULL)                                                   \

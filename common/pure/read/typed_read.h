@@ -27,9 +27,11 @@ enum read_flag {
 
     READ_FOLDERS = 1 << 8, /* all prefixes of the filter are folders (stream_filter.h) */
     READ_WAKES = 1 << 9,   /* any new record ends the wait, also one that is not selected */
+
+    READ_PARTIES = 1 << 10, /* the reader knows members in rows, and parties in streams */
 };
 
-#define READ_COMMON_FLAGS (READ_TYPED_REPLY | READ_LARGE | READ_WITNESS)
+#define READ_COMMON_FLAGS (READ_TYPED_REPLY | READ_LARGE | READ_WITNESS | READ_PARTIES)
 #define READ_PAGE_FLAGS                                                                            \
     (READ_COMMON_FLAGS | READ_STALE | READ_BY_NAME | READ_AT_HEIGHT | READ_NOW | READ_KEYS_ONLY)
 #define READ_STREAM_FLAGS (READ_COMMON_FLAGS | READ_FOLDERS | READ_WAKES)

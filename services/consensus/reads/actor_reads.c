@@ -5,19 +5,24 @@
 
 /* A node that is loading may not have replayed the actor's capability yet. After an outage, f + 1
  * such nodes would confirm a false refusal. */
-static void deny(struct reads *reads, const struct asker *asker, const char *why, const char *hint)
+void reads_deny(struct reads *reads, const struct asker *asker, bool is_proven, const char *why,
+                const char *hint)
 {
-    if (reads->driver->phase == NODE_LOADING)
+    if (reads->driver->phase == NODE_LOADING) {
         reads_refuse(reads, asker, APM_ERR_NOT_CURRENT, "this node is still loading its blocks",
                      "try again shortly, or ask another node");
-    else
-        reads_refuse(reads, asker, APM_ERR_DENIED, why, hint);
+        return;
+    }
+    denials_log(&reads->clients->denials, replica_authority_now(reads->replica),
+                &(struct denial){&asker->actor, is_proven, .why = why});
+    reads_refuse(reads, asker, APM_ERR_DENIED, why, hint);
 }
 
 void reads_refuse_namespace(struct reads *reads, const struct asker *asker)
 {
-    deny(reads, asker, "this actor may not read the namespace",
-         "check the name of the namespace (default kernel); the actor needs a capability there");
+    reads_deny(
+        reads, asker, true, "this actor may not read the namespace",
+        "check the name of the namespace (default kernel); the actor needs a capability there");
 }
 
 static bool may_read_all(const struct reads *reads, const struct asker *asker)
@@ -71,14 +76,17 @@ bool reads_admit_actor(struct reads *reads, const struct asker *asker, const str
         return true;
     /* Reject unknown keys before verifying the signature, which is expensive. */
     if (!authority_find_actor(authority, &asker->actor, &actor))
-        deny(reads, asker, "only actors of this cluster may read or report",
-             "name an actor's key with --key");
+        reads_deny(
+            reads, asker, false, "only actors of this cluster may read or report",
+            "name an actor's key with --key; this one has no capability, or has lost its last");
     else if (actor.is_rotated)
-        deny(reads, asker, "this key has been rotated, and only its successor may read or report",
-             "name the new key with --key");
+        reads_deny(reads, asker, false,
+                   "this key has been rotated, and only its successor may read or report",
+                   "name the new key with --key");
     else if (!authority_holds_any(authority, &asker->actor, reads_now_ms(reads)))
-        deny(reads, asker, "this key's capabilities have all ended, so it may no longer read",
-             "have it granted a new one, or name another key with --key");
+        reads_deny(reads, asker, false,
+                   "this key's capabilities have all ended, so it may no longer read",
+                   "have it granted a new one, or name another key with --key");
     else if (!reader_proofs_check(&reads->proofs, connection, &asker->actor, proof))
         reads_refuse(reads, asker, APM_ERR_DENIED,
                      "the signature does not prove that this connection is the actor's",
@@ -95,7 +103,12 @@ void reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
 
     if (!reads_admit_actor(reads, &asker, connection, &request->proof))
         return;
-    if (!may_ask(reads, &asker, request))
+    const bool is_allowed = may_ask(reads, &asker, request);
+    if (!is_allowed && query_audience(request->id) == AUDIENCE_READER_OF_ALL)
+        reads_deny(
+            reads, &asker, true, "this actor may not read every namespace",
+            "with reads_open=0 that takes a capability in each, so ask on a validator's host");
+    else if (!is_allowed)
         reads_refuse_namespace(reads, &asker);
     else if (request->id == QUERY_page)
         reads_ask_page(reads, &asker, request);

@@ -45,6 +45,9 @@ static void release(struct lookup *lookup)
 
 static void refuse(struct lookup *lookup, enum apm_err err, const char *message)
 {
+    if (err == APM_ERR_DENIED)
+        denials_log(&lookup->reads->clients->denials, replica_authority_now(lookup->reads->replica),
+                    &(struct denial){&lookup->asker.actor, true, .why = message});
     answer(lookup, err, json_pack("{s:s}", "message", message));
 }
 
@@ -213,6 +216,18 @@ static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t 
     release(lookup);
 }
 
+/* A client accepts only a proof of the number that it has asked for, so it has to ask again. */
+static enum apm_err refuse_proof_by_token(struct lookup *lookup, uint64_t seq)
+{
+    char text[160];
+
+    (void)snprintf(text, sizeof(text),
+                   "%llu is the token of record %llu; ask for the proof with that record's number",
+                   (unsigned long long)lookup->seq, (unsigned long long)seq);
+    refuse(lookup, APM_ERR_NOT_FOUND, text);
+    return APM_ERR_NOT_FOUND;
+}
+
 /* Until the first recovery a token is its record's number, and programs rely on that: so a `seq`
  * that no record has may be a token, too. NOT_FOUND is answered here. */
 static enum apm_err resolve_token(struct lookup *lookup, bool is_token)
@@ -222,9 +237,11 @@ static enum apm_err resolve_token(struct lookup *lookup, bool is_token)
     const struct ledger_head *head = ledger_find(replica_ledger(replica), space);
     uint64_t seq = lookup->seq;
 
-    if (head == NULL || (!is_token && (seq < head->n_records || lookup->is_proof)))
+    if (head == NULL || (!is_token && seq < head->n_records))
         return APM_OK;
     enum token_origin origin = authority_find_token(replica_authority(replica), space, seq, &seq);
+    if (lookup->is_proof && !is_token)
+        return seq < head->n_records ? refuse_proof_by_token(lookup, seq) : APM_OK;
     if (origin == TOKEN_OF_RECORD || !is_token) {
         lookup->seq = seq;
         return APM_OK;

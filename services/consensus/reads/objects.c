@@ -37,6 +37,10 @@ enum apm_err query_account(const struct reads *reads, struct query_args *args, s
         return APM_ERR_BAD_INPUT;
     }
     bool is_known = authority_find_actor(replica_authority(reads->replica), &actor, &found);
+    /* A client that gets this answer gives up without sending its request. */
+    if (!is_known && !key_is_zero(&actor))
+        denials_log(&reads->clients->denials, replica_authority(reads->replica),
+                    &(struct denial){&actor, .why = outcome_name(OUTCOME_UNKNOWN_ACTOR)});
     /* For a client that cannot draw a random number itself. This one is unused, and so
      * are those that follow it. Numbers in JSON are exact up to 53 bits. */
     randombytes_buf(&nonce, sizeof(nonce));

@@ -20,6 +20,7 @@ static const char *check_rows(const struct wire_page_request *request,
     if (!copy_if_given(question->is_for_one ? request->name : request->prefix, question->name,
                        sizeof(question->name)))
         return "resource and prefix: must be texts of at most 256 bytes";
+    question->takes_members = (request->flags & READ_PARTIES) != 0;
     question->time_ms = request->time_ms;
     question->cursor = (uint32_t)request->cursor;
     return NULL;

@@ -8,6 +8,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/stream/token_view.h"
 #include "services/consensus/authority/row_walk.h"
 #include "services/consensus/reads/page_question.h"
 #include "services/consensus/reads/read_reply.h"
@@ -30,6 +31,19 @@ static uint64_t records_at(const struct replica *replica, const struct page_ques
     return authority_past_records(replica_authority(replica), space, question->height, &n)
                ? n
                : ledger_find(replica_ledger(replica), space)->n_records;
+}
+
+/* Where the reader's stream goes on. A raise after that height must not change it. */
+static uint64_t stream_position_at(const struct replica *replica,
+                                   const struct page_question *question)
+{
+    const uint64_t n = records_at(replica, question);
+    UNCLEARED struct eras eras;
+
+    if (question->takes_members || n == 0)
+        return n;
+    authority_list_eras(replica_authority(replica), log_text(question->space), &eras);
+    return token_view_applies(&eras) ? token_view_number(&eras, n - 1) + 1 : n;
 }
 
 static void begin_walk(const struct authority *authority, const struct page_question *question,
@@ -58,12 +72,16 @@ static struct wire_page fill(const struct replica *replica, const struct page_qu
     begin_walk(authority, question, &room->walk);
     while (!is_full && row_walk_next(&room->walk, &row)) {
         row_judge_time(&row, question->time_ms);
+        if (row.table == ROWS_LEASES && !question->takes_members)
+            row.values[ROW_LEASE_MEMBER].bytes.size = 0;
+        if (row.table == ROWS_CAPABILITIES && !question->takes_members)
+            row.values[ROW_CAPABILITY_MEMBER].bytes.size = 0;
         row_write(&row, &facts, &details);
         is_full = ++page.n_rows == PAGE_ROWS || facts.size >= PAGE_FACTS_BYTES;
     }
     MUST(!facts.overflow && !details.overflow);
     if (row_layout(question->table)->is_in_namespace)
-        page.n_records = records_at(replica, question);
+        page.n_records = stream_position_at(replica, question);
     page.next = is_full ? room->walk.slot : question->is_for_one ? 0 : row_walk_cursor(&room->walk);
     page.facts = span_of(facts.out, facts.size);
     page.details = span_of(details.out, details.size);

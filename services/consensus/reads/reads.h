@@ -127,6 +127,9 @@ uint64_t reads_age_ms(const struct reads *reads);
 void reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
                         const struct key *connection, struct read_request *request);
 void reads_refuse_namespace(struct reads *reads, const struct asker *asker);
+/* Refuses with DENIED, and logs that. `is_proven` says that the asker's signature was checked. */
+void reads_deny(struct reads *reads, const struct asker *asker, bool is_proven, const char *why,
+                const char *hint);
 /* Its first step. False: the asker is no actor, or has not proven it, and has been refused. */
 bool reads_admit_actor(struct reads *reads, const struct asker *asker, const struct key *connection,
                        const struct sig *proof);
@@ -154,9 +157,15 @@ enum apm_err query_lease_scope(const struct reads *reads, struct query_args *arg
 /* NOT_FOUND: there is no such namespace, and the body says so. */
 enum apm_err objects_check_space(const struct reads *reads, const char *name, struct buf *ret_body);
 
-/* definitions.c, namespaces.c, parameters.c: likewise. */
+/* definitions.c, members.c, namespaces.c, parameters.c: likewise. */
+enum apm_err query_creator(const struct reads *reads, struct query_args *args,
+                           struct buf *ret_body);
+enum apm_err query_members(const struct reads *reads, struct query_args *args,
+                           struct buf *ret_body);
 enum apm_err query_definitions(const struct reads *reads, struct query_args *args,
                                struct buf *ret_body);
+enum apm_err query_key_member(const struct reads *reads, struct query_args *args,
+                              struct buf *ret_body);
 enum apm_err query_key_names(const struct reads *reads, struct query_args *args,
                              struct buf *ret_body);
 /* Of all namespaces, so only for the node's operators. */

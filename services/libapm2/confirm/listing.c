@@ -109,7 +109,7 @@ static struct wire_page_request next_request(const struct listing *listing)
                                            ? object_pages_request(listing->objects)
                                            : request_for_rows(listing);
 
-    request.flags |= READ_TYPED_REPLY | READ_LARGE;
+    request.flags |= READ_TYPED_REPLY | READ_LARGE | READ_PARTIES;
     if (listing->form == PAGE_OF_PRESENT_OBJECT) {
         request.flags |= READ_NOW;
     } else if (listing->has_position) {
@@ -405,6 +405,7 @@ bool listing_next_lease(const struct listing *listing, size_t *cursor,
                  .holder = row.values[ROW_LEASE_HOLDER].bytes,
                  .token = row.values[ROW_LEASE_TOKEN].number,
                  .issued_ms = row.values[ROW_LEASE_ISSUED_MS].number},
+        .member = row.values[ROW_LEASE_MEMBER].bytes,
         .seq = row.values[ROW_LEASE_SEQ].number,
         .expires_ms = row.values[ROW_LEASE_EXPIRES_MS].number,
         .free_ms = row.values[ROW_LEASE_FREE_MS].number,

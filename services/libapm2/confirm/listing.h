@@ -61,6 +61,7 @@ struct listing_position listing_position(const struct listing *listing);
 struct listed_lease {
     struct lease_fact fact; /* borrows from the listing */
     struct key issuer;
+    struct span member;
     uint64_t seq; /* of the record that granted it */
     uint64_t expires_ms, free_ms;
     bool is_provisional;
