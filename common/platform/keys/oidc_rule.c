@@ -1,0 +1,148 @@
+#include "common/platform/keys/oidc_rule.h"
+
+#include <stdio.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/log.h"
+#include "common/pure/base/hash.h"
+
+static struct span name_of(const char *claim)
+{
+    return span_of(claim, strcspn(claim, "="));
+}
+
+static bool is_prefix(const char *text)
+{
+    return text[0] != 0 && text[strlen(text) - 1] == '*';
+}
+
+/* ---- the stored form ---- */
+
+/* Anybody can get a token with any audience from a public issuer, so those two bind nothing. */
+static bool binds_exactly(const struct oidc_rule *rule, struct span name)
+{
+    for (uint32_t i = 0; i < rule->n_claims; i++)
+        if (span_eq(name_of(rule->claims[i]), name) && is_prefix(rule->claims[i]))
+            return false;
+    return !span_eq(name, log_text("iss")) && !span_eq(name, log_text("aud"));
+}
+
+static const char *read_claims(const json_t *list, struct oidc_rule *rule)
+{
+    if (json_array_size(list) > OIDC_CLAIMS_MAX)
+        return "there are more than 32 claims";
+    for (; rule->n_claims < json_array_size(list); rule->n_claims++) {
+        const char *claim = json_string_value(json_array_get(list, rule->n_claims));
+        if (claim == NULL || name_of(claim).size == 0 || name_of(claim).size + 1 >= strlen(claim) ||
+            !span_to_text(log_text(claim), rule->claims[rule->n_claims], OIDC_TEXT_BYTES))
+            return "a claim has the form NAME=VALUE, and at most 511 bytes of UTF-8";
+        if (strcspn(claim, "*") + 1 < strlen(claim))
+            return "a star can stand only at the end of a claim's value";
+    }
+    for (uint32_t i = 0; i < rule->n_claims; i++)
+        if (binds_exactly(rule, name_of(rule->claims[i])))
+            return NULL;
+    return "one claim without a star, such as sub or repository_id, has to say whose tokens count";
+}
+
+const char *oidc_rule_read(const json_t *json, struct oidc_rule *ret_rule)
+{
+    struct key_source *keys = &ret_rule->keys;
+
+    memset(ret_rule, 0, sizeof(*ret_rule));
+    if (!json_field_text(json, "issuer", ret_rule->issuer, sizeof(ret_rule->issuer)))
+        return "the issuer has 1 to 511 bytes";
+    if (!json_field_text(json, "audience", ret_rule->audience, sizeof(ret_rule->audience)))
+        return "the audience has 1 to 511 bytes";
+    if (!json_field_text(json, "jwks", keys->location, sizeof(keys->location)))
+        return "the address of the issuer's keys has 1 to 511 bytes";
+    if (json_object_get(json, "authority") != NULL &&
+        !json_field_text(json, "authority", keys->authority, sizeof(keys->authority)))
+        return "the issuer's authority has less than 16 KiB";
+    return read_claims(json_object_get(json, "claims"), ret_rule);
+}
+
+json_t *oidc_rule_json(const struct oidc_rule *rule)
+{
+    json_t *claims = json_array();
+
+    for (uint32_t i = 0; i < rule->n_claims; i++)
+        (void)json_array_append_new(claims, json_string(rule->claims[i]));
+    return json_pack("{s:s, s:s, s:o, s:s, s:s*}", "issuer", rule->issuer, "audience",
+                     rule->audience, "claims", claims, "jwks", rule->keys.location, "authority",
+                     rule->keys.authority[0] != 0 ? rule->keys.authority : NULL);
+}
+
+struct hash oidc_rule_hash(const struct oidc_rule *rule)
+{
+    const struct span parts[] = {span_of(rule->issuer, sizeof(rule->issuer)),
+                                 span_of(rule->audience, sizeof(rule->audience)),
+                                 span_of(rule->claims, sizeof(rule->claims))};
+
+    return hash_tagged("apm2/gateway-oidc/1", parts, N_ELEMENTS(parts));
+}
+
+/* ---- judging ---- */
+
+static const json_t *find_claim(const json_t *claims, const char *claim)
+{
+    if (claim[0] != '/')
+        return json_object_getn(claims, claim, name_of(claim).size);
+    for (; claim[0] == '/'; claim += 1 + strcspn(claim + 1, "/="))
+        claims = json_object_getn(claims, claim + 1, strcspn(claim + 1, "/="));
+    return claims;
+}
+
+/* Issuers differ in whether they write numbers and flags as strings. */
+static bool is_value(const json_t *value, const char *wanted, bool allows_star)
+{
+    const char *text = json_string_value(value);
+    char number[24];
+
+    if (json_is_boolean(value))
+        text = json_is_true(value) ? "true" : "false";
+    if (json_is_integer(value)) {
+        (void)snprintf(number, sizeof(number), "%" JSON_INTEGER_FORMAT, json_integer_value(value));
+        text = number;
+    }
+    if (text != NULL && allows_star && is_prefix(wanted))
+        return strncmp(text, wanted, strlen(wanted) - 1) == 0;
+    return text != NULL && strcmp(text, wanted) == 0;
+}
+
+static bool has_value(const json_t *value, const char *wanted, bool allows_star)
+{
+    for (size_t i = 0; i < json_array_size(value); i++)
+        if (is_value(json_array_get(value, i), wanted, allows_star))
+            return true;
+    return is_value(value, wanted, allows_star);
+}
+
+bool oidc_rule_has_audience(const struct oidc_rule *rule, const json_t *claims)
+{
+    return has_value(json_object_get(claims, "aud"), rule->audience, false);
+}
+
+static bool meets(const struct oidc_rule *rule, struct span name, const json_t *claims)
+{
+    for (uint32_t i = 0; i < rule->n_claims; i++) {
+        const char *claim = rule->claims[i];
+        if (span_eq(name_of(claim), name) &&
+            has_value(find_claim(claims, claim), claim + name.size + 1, true))
+            return true;
+    }
+    return false;
+}
+
+struct span oidc_rule_find_unmet(const struct oidc_rule *rule, const json_t *claims)
+{
+    for (uint32_t i = 0; i < rule->n_claims; i++) {
+        const struct span name = name_of(rule->claims[i]);
+        if (!meets(rule, name, claims))
+            return name;
+        if (span_eq(name, log_text("email")) &&
+            is_value(json_object_get(claims, "email_verified"), "false", false))
+            return log_text("email_verified");
+    }
+    return log_text("");
+}

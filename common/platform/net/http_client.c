@@ -1,0 +1,163 @@
+#include "common/platform/net/http_client.h"
+
+#define CURL_DISABLE_TYPECHECK
+#include <arpa/inet.h>
+#include <curl/curl.h>
+#include <dlfcn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/platform/os/mem.h"
+
+#define LIBRARY "libcurl.so.4"
+#define PLAIN "http://"
+#define SECURE "https://"
+
+/* ---- the library ---- */
+
+#define CURL_FUNCTIONS(X)                                                                          \
+    X(global_init)                                                                                 \
+    X(easy_init) X(easy_setopt) X(easy_perform) X(easy_getinfo) X(easy_cleanup) X(easy_strerror)
+
+#define FUNCTION_POINTER(name)                                                                     \
+    __typeof__(curl_##name) *name; /* NOLINT(bugprone-macro-parentheses) */
+struct library {
+    CURL_FUNCTIONS(FUNCTION_POINTER)
+};
+
+static bool find_function(void *library, const char *name, void *ret_pointer)
+{
+    const void *found = dlsym(library, name);
+
+    memcpy(ret_pointer, (const void *)&found, sizeof(found));
+    return found != NULL;
+}
+
+/* It is never unloaded. Its initialisation may be repeated, and is thread-safe from 7.84 on. */
+static bool load_library(struct library *curl)
+{
+    void *library = dlopen(LIBRARY, RTLD_NOW);
+
+#define FIND_FUNCTION(name) find_function(library, "curl_" #name, (void *)&curl->name) &&
+    return library != NULL && CURL_FUNCTIONS(FIND_FUNCTION)
+                                      curl->global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
+}
+
+/* ---- addresses ---- */
+
+static bool is_visible_ascii(const char *text)
+{
+    while (*text > ' ' && *text <= '~')
+        text++;
+    return *text == 0;
+}
+
+static bool is_loopback(const char *authority)
+{
+    const size_t size =
+        authority[0] == '[' ? strcspn(authority, "]") + 1 : strcspn(authority, ":/?");
+    struct in_addr address;
+    char host[32];
+
+    (void)snprintf(host, sizeof(host), "%.*s", (int)size, authority);
+    return strcmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
+           (inet_pton(AF_INET, host, &address) == 1 && ntohl(address.s_addr) >> 24 == 127);
+}
+
+static const char *authority_of(const char *url)
+{
+    return url + strcspn(url, "/") + 2;
+}
+
+bool http_url_is_safe(const char *url)
+{
+    const bool is_secure = strncmp(url, SECURE, strlen(SECURE)) == 0;
+
+    if (!is_secure && strncmp(url, PLAIN, strlen(PLAIN)) != 0)
+        return false;
+    const char *authority = authority_of(url);
+    const size_t size = strcspn(authority, "/");
+    return is_visible_ascii(url) && size > 0 && memchr(authority, '@', size) == NULL &&
+           (is_secure || is_loopback(authority));
+}
+
+/* ---- the request ---- */
+
+static size_t on_data(const char *data, size_t size, size_t n, void *body)
+{
+    return buf_append(body, data, size * n) ? size * n : 0;
+}
+
+static CURLcode trust_only(const struct library *curl, CURL *handle, const char *authority)
+{
+    const struct curl_blob pem = {(void *)(uintptr_t)authority, strlen(authority), CURL_BLOB_COPY};
+
+    (void)curl->easy_setopt(handle, CURLOPT_CAINFO, NULL);
+    (void)curl->easy_setopt(handle, CURLOPT_CAPATH, NULL);
+    return curl->easy_setopt(handle, CURLOPT_CAINFO_BLOB, &pem);
+}
+
+static CURLcode perform(const struct library *curl, CURL *handle,
+                        const struct fetch_request *request)
+{
+    char type[] = "Content-Type: application/json";
+    struct curl_slist typed = {type, NULL}, *headers = request->body != NULL ? &typed : NULL;
+    struct curl_slist authorised = {NULL, headers};
+
+    if (request->bearer != NULL) {
+        authorised.data = mem_printf("Authorization: Bearer %s", request->bearer);
+        headers = &authorised;
+    }
+    (void)curl->easy_setopt(handle, CURLOPT_URL, request->url);
+    (void)curl->easy_setopt(handle, CURLOPT_HTTPHEADER, headers);
+    (void)curl->easy_setopt(handle, CURLOPT_USERAGENT, "apm2");
+    (void)curl->easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
+    (void)curl->easy_setopt(handle, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
+    if (request->body != NULL)
+        (void)curl->easy_setopt(handle, CURLOPT_POSTFIELDS, request->body);
+    if (is_loopback(authority_of(request->url)))
+        (void)curl->easy_setopt(handle, CURLOPT_PROXY, "");
+    CURLcode code =
+        request->authority != NULL ? trust_only(curl, handle, request->authority) : CURLE_OK;
+    if (code == CURLE_OK)
+        code = curl->easy_perform(handle);
+    free(authorised.data);
+    return code;
+}
+
+enum apm_err http_fetch(const struct fetch_request *request, unsigned *ret_status,
+                        struct buf *ret_body, struct error_detail *ret_detail)
+{
+    struct library functions, *curl = &functions;
+    char trouble[CURL_ERROR_SIZE] = "";
+    struct buf body;
+    long status = 0;
+
+    if (!http_url_is_safe(request->url))
+        return explain(ret_detail, APM_ERR_BAD_INPUT,
+                       "the URL must begin with https://, and have no blank and no user's name");
+    if (request->bearer != NULL && !is_visible_ascii(request->bearer))
+        return explain(ret_detail, APM_ERR_BAD_INPUT, "the token must be one word in ASCII");
+    CURL *handle = load_library(curl) ? curl->easy_init() : NULL;
+    if (handle == NULL)
+        return explain(ret_detail, APM_ERR_CONFIG, LIBRARY " cannot be loaded; install libcurl4");
+    buf_init(&body, request->bytes_max);
+    (void)curl->easy_setopt(handle, CURLOPT_ERRORBUFFER, trouble);
+    (void)curl->easy_setopt(handle, CURLOPT_WRITEFUNCTION, on_data);
+    (void)curl->easy_setopt(handle, CURLOPT_WRITEDATA, &body);
+    const CURLcode code = perform(curl, handle, request);
+    (void)curl->easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
+    curl->easy_cleanup(handle);
+    if (code == CURLE_OK) {
+        *ret_status = (unsigned)status;
+        *ret_body = body;
+        return APM_OK;
+    }
+    buf_release(&body);
+    if (code == CURLE_WRITE_ERROR)
+        return explain(ret_detail, APM_ERR_TOO_LARGE, "the answer has more than %zu bytes",
+                       request->bytes_max);
+    return explain(ret_detail, APM_ERR_UNREACHABLE, "%.200s",
+                   trouble[0] != 0 ? trouble : curl->easy_strerror(code));
+}

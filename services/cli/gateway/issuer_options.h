@@ -1,0 +1,18 @@
+/*
+ * issuer_options - turns --issuer and its companions into a caller's rule for OIDC tokens.
+ *
+ * Discovery happens only here, in front of the operator. The gateway later contacts nothing but the
+ * address that this has stored.
+ */
+#ifndef APM2_CLI_ISSUER_OPTIONS_H
+#define APM2_CLI_ISSUER_OPTIONS_H
+
+#include "common/platform/keys/oidc_rule.h"
+#include "services/cli/line/say.h"
+
+/* Without --issuer, the rule is empty. */
+WARN_UNUSED enum apm_err issuer_options_read(const struct invocation *invocation,
+                                             struct oidc_rule *ret_rule,
+                                             struct command_error *ret_error);
+
+#endif

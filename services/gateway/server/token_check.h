@@ -1,0 +1,26 @@
+/*
+ * token_check - finds the one caller for which an OIDC token stands, and keeps the issuers' keys.
+ */
+#ifndef APM2_GATEWAY_TOKEN_CHECK_H
+#define APM2_GATEWAY_TOKEN_CHECK_H
+
+#include "services/gateway/oidc/jwt.h"
+#include "services/gateway/server/server_state.h"
+
+struct token_result {
+    enum jwt_verdict verdict;
+    const struct token_meaning *meaning; /* only if it is good; copy what you keep */
+    bool may_change;                     /* keys are being fetched that may fit it */
+    char detail[320];                    /* for the log: claims and callers, never the token */
+};
+
+/* With `may_fetch`, a token that no known key fits has its issuer's keys fetched again. */
+void token_check(struct server *server, struct span token, bool may_fetch,
+                 struct token_result *ret_result);
+
+/* After any change of the callers, before the next token. */
+void tokens_follow_callers(struct server *server);
+/* Takes up the keys that have been fetched. Call it a few times a second. */
+void tokens_turn(struct server *server);
+
+#endif

@@ -1,0 +1,192 @@
+"""Callers that show OIDC tokens, as docs/identities.md describes them."""
+
+import concurrent.futures
+import contextlib
+import hmac
+import json
+import os
+import pathlib
+import ssl
+import subprocess
+import time
+import unittest
+
+from client import Client, b64
+from grpc_client import GrpcClient
+from issuer import Issuer, Key, b64url
+from mirrors import CLUSTER, WORK, apm2, wait_for
+
+URL = os.environ["GATEWAY_URL"]
+HOST = os.environ["E2E_NET"] + ".50"
+LOG = CLUSTER / "n1/log/gateway.log"
+
+
+def ask(token, scheme="Bearer "):
+    with contextlib.closing(Client(URL, headers={"Authorization": scheme + token})) as client:
+        status, text = client.text("GET", "/v1/caller")
+    answer = json.loads(text)
+    return status, answer.get("name") or answer["message"]
+
+
+class Tokens(unittest.TestCase):
+    def setUp(self):
+        self.issuer, self.name = Issuer(HOST), self._testMethodName[5:30]
+
+    def words(self, *more, verb="add", name=None):
+        trust = ["--issuer", self.issuer.url, "--audience", "apm2"]
+        return ["gateway", verb, name or self.name, *trust, *more]
+
+    def add(self, *more, **how):
+        apm2(*self.words(*(more or ["--claim", "sub=job"]), **how))
+
+    def cannot_add(self, cause, *more):
+        words = [os.environ["APM2_BIN"], *self.words(*more, name="never")]
+        result = subprocess.run(words, capture_output=True, text=True, check=False)
+        self.assertNotEqual(result.returncode, 0)
+        self.assertIn(cause, result.stderr)
+
+    def accepts(self, token):
+        self.assertEqual(ask(token), (200, self.name))
+
+    def refuses(self, cause, token):
+        status, message = ask(token)
+        self.assertEqual(status, 401, cause)
+        self.assertIn(cause, message)
+        return message
+
+    def test_bad_tokens(self):
+        issuer, key, weak = self.issuer, Key("RS256"), Key("RS256", 1024)
+        issuer.keys += [weak, key]
+        self.add()
+        self.add("--claim", "team=both", name="second")
+        claims, good = issuer.claims(), issuer.token()
+        self.accepts(good)
+        self.assertEqual(ask(b64("any:" + good), "Basic "), (200, self.name))
+        for name, status in (self.name, 200), ("mistyped", 400):
+            answer = Client(URL).send("auth/authenticate", {"name": name, "password": good})
+            self.assertEqual(answer[0], status)
+        head, _, signature = good.split(".")
+        text = b64url({"alg": "HS256", "kid": key.id}) + "." + b64url(claims)
+        keyed = hmac.digest(json.dumps(key.public).encode(), text.encode(), "sha256")
+        stranger = Key("RS256")
+        for cause, token in [
+            ("expired", issuer.token(exp=time.time() - 1)),
+            ("not valid yet", issuer.token(nbf=time.time() + 300)),
+            ("in seconds", issuer.token(exp=time.time() * 1000)),
+            ("needs the claims", issuer.token(exp=None)),
+            ("not signed", f"{b64url({'alg': 'none'})}.{b64url(claims)}."),
+            ("algorithm", text + "." + b64url(keyed)),
+            ("extension", key.sign(claims, crit=["b64"])),
+            ("signature is wrong", f"{head}.{b64url(claims | {'x': 1})}.{signature}"),
+            ("signature is wrong", stranger.sign(claims, kid=key.id, jwk=stranger.public)),
+            ("not among", stranger.sign(claims, jku=issuer.url + "/elsewhere")),
+            ("not among", weak.sign(claims)),
+            ("issuer", issuer.token(iss=issuer.url + "/")),
+            ("another audience", issuer.token(aud=["apm", "apm22"])),
+            ("match no caller", issuer.token(sub="job2")),
+            ("two callers", issuer.token(team="both")),
+            ("12 KiB", issuer.token(padding="x" * 10000)),
+            ("well-formed", good[: good.rindex(".")]),
+        ]:
+            before = len(LOG.read_text())
+            message = self.refuses(cause, token)
+            wait_for(lambda message=message, before=before: message in LOG.read_text()[before:])
+            self.assertNotIn(token[-30:], LOG.read_text())
+        self.assertNotIn("/elsewhere", issuer.requests)
+
+    def test_change_of_keys(self):
+        self.add()
+        old = self.issuer.token()
+        self.accepts(old)
+        self.issuer.delay_s = 0.3
+        self.issuer.keys.append(Key("RS256"))
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            list(pool.map(self.accepts, [self.issuer.token(n=n) for n in range(8)]))
+        self.accepts(old)
+        self.issuer.keys = [Key()]
+        client = GrpcClient(URL, headers={"token": self.issuer.token()})
+        client.call("kv/put", key=b64("k"), value=b64("x" * 100000))
+        self.refuses("not among", old)
+
+    def test_unknown_keys_cause_few_fetches(self):
+        self.add()
+        self.accepts(self.issuer.token())
+        wait_for(lambda: self.issuer.requests.count("/keys") >= 5)  # the command and four gateways
+        before, began, key = len(self.issuer.requests), time.monotonic(), Key()
+        for i in range(300):
+            self.refuses("not among", key.sign(self.issuer.claims(), kid=str(i)))
+        allowed = 4 + (time.monotonic() - began) / 10
+        self.assertLessEqual(len(self.issuer.requests) - before, allowed)
+        self.accepts(self.issuer.token(n=1))
+
+    def test_outage_and_restart(self):
+        self.add()
+        self.accepts(self.issuer.token())
+        self.issuer.status = 302
+        self.refuses("cannot fetch", Key().sign(self.issuer.claims()))
+        self.accepts(self.issuer.token(n=1))
+        self.assertNotIn("/elsewhere", self.issuer.requests)
+        starts = LOG.read_text().count("event=started")
+        os.kill(int((CLUSTER / "n1/run/apm2-gateway.lock").read_text().split()[0]), 9)
+        wait_for(lambda: LOG.read_text().count("event=started") > starts)
+        self.accepts(self.issuer.token(n=2))
+
+    def test_end_of_a_token(self):
+        self.add()
+
+        def watch(token):
+            return GrpcClient(URL, headers={"token": token}).watch(key=b64("k"))
+
+        brief, lasting = self.issuer.token(exp=time.time() + 6), self.issuer.token()
+        first, second = watch(brief), watch(lasting)
+        self.assertEqual(first.next()["code"], 14)
+        self.refuses("expired", brief)
+        self.add("--claim", "sub=other", verb="rotate")
+        self.assertEqual(second.next()["code"], 14)
+        self.refuses("match no caller", lasting)
+        other = self.issuer.token(sub="other")
+        self.accepts(other)
+        apm2("gateway", "revoke", self.name, "--yes")
+        self.refuses("no caller trusts", other)
+
+    def test_file_of_keys(self):
+        def publish():
+            self.issuer.keys = [Key()]
+            (WORK / "keys.json").write_text(json.dumps({"keys": [self.issuer.keys[0].public]}))
+
+        publish()
+        self.add("--claim", "sub=job", "--jwks", os.path.relpath(WORK / "keys.json"))
+        self.accepts(self.issuer.token())
+        publish()
+        self.accepts(self.issuer.token())
+        self.assertEqual(self.issuer.requests, [])
+        self.issuer.keys = [Key("RS256")]  # only a second caller's source has it
+        self.add("--claim", "sub=other", name="sibling")
+        self.assertEqual(ask(self.issuer.token(sub="other")), (200, "sibling"))
+        self.refuses("not among", self.issuer.token())
+        (WORK / "bad.json").write_text(json.dumps({"keys": [Key("RS256").public | {"e": ""}]}))
+        self.cannot_add("well-formed", "--claim", "sub=x", "--jwks", WORK / "bad.json")
+
+    def test_private_authority(self):
+        pem = str(WORK / "issuer.pem")
+        words = f"""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=i
+            -addext subjectAltName=IP:{HOST} -keyout /dev/stdout""".split()
+        pathlib.Path(pem).write_bytes(subprocess.check_output(words, stderr=subprocess.DEVNULL))
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(pem)
+        plain, self.issuer = self.issuer, Issuer(HOST, tls=tls)
+        trusting = ["--claim", "sub=job", "--issuer-ca", pem]
+        self.cannot_add("certificate", "--claim", "sub=job")
+        self.add(*trusting)
+        self.accepts(self.issuer.token())
+        self.assertNotIn("PRIVATE", (CLUSTER / f"callers/{self.name}.json").read_text())
+        self.cannot_add("set of claims", *trusting)
+        self.cannot_add("without a star", "--claim", "sub=*")
+        self.issuer.discovery = {"jwks_uri": plain.url + "/keys"}
+        self.cannot_add("no https", *trusting)
+        self.issuer.discovery = {"issuer": "other"}
+        self.cannot_add("calls itself", *trusting)
+
+
+if __name__ == "__main__":
+    unittest.main()
