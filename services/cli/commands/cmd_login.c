@@ -1,0 +1,143 @@
+/* Trades a job's OIDC token for a short capability on a fresh key. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/json_show.h"
+#include "common/platform/net/http_client.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/file.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/event/event.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/login/id_token.h"
+#include "services/cli/login/login_exchange.h"
+#include "services/cli/login/login_run.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+
+#define TIMEOUT_MS 30000u
+
+static void add_urls(const char *list, json_t *urls)
+{
+    for (list += strspn(list, ", "); *list != 0; list += strspn(list, ", ")) {
+        const size_t size = strcspn(list, ", ");
+        (void)json_array_append_new(urls,
+                                    json_stringn_nocheck(list, size - (list[size - 1] == '/')));
+        list += size;
+    }
+}
+
+static enum apm_err read_urls(const struct invocation *invocation, json_t *urls,
+                              struct command_error *error)
+{
+    const char *listed = getenv("APM2_GATEWAY");
+
+    for (uint32_t i = 0; i < invocation->n_args; i++)
+        add_urls(invocation->args[i], urls);
+    if (invocation->n_args == 0 && listed != NULL)
+        add_urls(listed, urls);
+    if (json_array_size(urls) == 0)
+        return command_fail(error, APM_ERR_USAGE, "give a gateway's URL, or set APM2_GATEWAY");
+    for (size_t i = 0; i < json_array_size(urls); i++)
+        if (!http_url_is_safe(json_string_value(json_array_get(urls, i))))
+            return command_fail(error, APM_ERR_USAGE,
+                                "a gateway's URL begins with https://, or on loopback with "
+                                "http://, and a command follows after --");
+    return APM_OK;
+}
+
+static enum apm_err read_text(const char *path, char **ret_text, struct command_error *error)
+{
+    struct buf content;
+    const enum apm_err err = file_read(path, JSON_BYTES_MAX, &content);
+
+    if (err != APM_OK)
+        return command_fail(error, err, "cannot read %s: %s", file_name_shown(path),
+                            apm_err_text(err));
+    *ret_text = mem_strdup(buf_str(&content));
+    buf_release(&content);
+    return APM_OK;
+}
+
+static enum apm_err read_wish(const struct invocation *invocation, struct login_wish *wish,
+                              struct command_error *error)
+{
+    const char *authority = invocation->option[OPTION_cacert],
+               *audience = invocation->option[OPTION_audience];
+    struct cluster cluster;
+
+    if (read_urls(invocation, wish->urls, error) != APM_OK ||
+        parse_timeout(invocation, TIMEOUT_MS, &wish->timeout_ms, error) != APM_OK ||
+        parse_ms(invocation, OPTION_ttl, &wish->ttl_ms, error) != APM_OK ||
+        (authority != NULL && read_text(authority, &wish->authority, error) != APM_OK))
+        return error->err;
+    if (has_option(invocation, OPTION_ttl) &&
+        (wish->ttl_ms == 0 || wish->ttl_ms > EVENT_TTL_MAX_MS))
+        return command_fail(error, APM_ERR_USAGE,
+                            "--ttl: give the time that the job needs, as in 15m");
+    if (has_option(invocation, OPTION_cluster) &&
+        (cluster_open(invocation, &cluster, error) != APM_OK ||
+         known_members_read(&cluster, &wish->known, error) != APM_OK ||
+         read_text(cluster.genesis, &wish->genesis, error) != APM_OK))
+        return error->err;
+    return id_token_find(
+        invocation, audience != NULL ? audience : json_string_value(json_array_get(wish->urls, 0)),
+        &wish->token, error);
+}
+
+static void announce(const json_t *login)
+{
+    const uint64_t end_ms = json_u64(login, "expires_ms"), now_ms = clock_wall_ms();
+    const unsigned long long left_s = end_ms > now_ms ? (end_ms - now_ms + 500) / 1000 : 0;
+    char *identity = json_show(json_object_get(login, "identity"), 0);
+
+    (void)fprintf(stderr, "apm2: logged in as %s (%.12s) for %llu %s\n", identity,
+                  json_text(login, "public_key"), left_s < 120 ? left_s : (left_s + 30) / 60,
+                  left_s < 120 ? "s" : "min");
+    free(identity);
+}
+
+static int hand_over(const struct invocation *invocation, const struct login_folder *folder,
+                     json_t *login)
+{
+    (void)json_object_set_new(login, "environment", login_environment(folder, login));
+    if (!say_is_json(invocation))
+        announce(login);
+    else if (invocation->program != NULL)
+        json_show_line(login, stderr, JSON_COMPACT);
+    if (invocation->program != NULL)
+        return login_run(invocation, folder, login);
+    if (say_is_json(invocation))
+        output_json(login);
+    else
+        login_print_exports(folder, login);
+    return 0;
+}
+
+int cmd_login(const struct invocation *invocation)
+{
+    struct login_wish wish = {.urls = json_array()};
+    struct command_error error = {0};
+    struct login_folder folder;
+    json_t *login = NULL;
+
+    if (read_wish(invocation, &wish, &error) == APM_OK &&
+        login_folder_make(&folder, &error) == APM_OK &&
+        login_exchange(&wish, &folder, &login, &error) != APM_OK)
+        login_folder_remove(&folder);
+    json_decref(wish.urls);
+    free(wish.token);
+    free(wish.authority);
+    free(wish.genesis);
+    known_members_destroy(&wish.known);
+    const int code =
+        login != NULL ? hand_over(invocation, &folder, login) : say_error(invocation, &error);
+    json_decref(login);
+    /* `eval "$(apm2 login)"` would otherwise succeed, and the job would go on with another key. */
+    if (error.err != APM_OK && invocation->program == NULL && !say_is_json(invocation) &&
+        isatty(STDOUT_FILENO) == 0)
+        (void)printf("(exit %d)\n", code);
+    return code;
+}

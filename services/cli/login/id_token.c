@@ -1,0 +1,119 @@
+#include "services/cli/login/id_token.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/net/http_client.h"
+#include "common/platform/os/file.h"
+#include "common/platform/os/mem.h"
+#include "services/cli/output/output_text.h"
+
+/* Not the token that every pod has: a gateway could replay that one at the Kubernetes API. */
+#define POD_TOKEN_FILE "/var/run/secrets/apm2/token"
+#define TOKEN_BYTES_MAX (12u * KIB)
+#define GITHUB_TIMEOUT_MS 30000u
+#define BLANKS " \t\r\n"
+
+static const char *variable(const char *name)
+{
+    const char *value = getenv(name);
+
+    return value != NULL && value[0] != 0 ? value : NULL;
+}
+
+/* The form is checked so that another secret, named by mistake, is sent nowhere. */
+static enum apm_err take(const char *text, const char *source, char **ret_token,
+                         struct command_error *error)
+{
+    size_t size = 0, n_dots = 0;
+
+    text += strspn(text, BLANKS);
+    for (; text[size] != 0 &&
+           (isalnum((unsigned char)text[size]) || strchr("-_.", text[size]) != NULL);
+         size++)
+        n_dots += text[size] == '.';
+    if (n_dots != 2 || size > TOKEN_BYTES_MAX || text[size + strspn(text + size, BLANKS)] != 0)
+        return command_fail(error, APM_ERR_BAD_INPUT,
+                            "%s gives no OIDC token, which has three parts with dots between them, "
+                            "and at most 12 KiB",
+                            source);
+    *ret_token = mem_printf("%.*s", (int)size, text);
+    return APM_OK;
+}
+
+static enum apm_err read_file(const char *path, const char *source, char **ret_token,
+                              struct command_error *error)
+{
+    const bool is_input = strcmp(path, "-") == 0;
+    const int fd = is_input ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
+    struct buf text;
+
+    if (fd < 0) /* the path is not shown, because it may be the token itself */
+        return command_fail(error, file_err(errno), "%s: cannot open the file: %m", source);
+    buf_init(&text, 4 * TOKEN_BYTES_MAX);
+    enum apm_err err = file_read_on(fd, 2 * TOKEN_BYTES_MAX, &text);
+    err = err == APM_OK ? take(buf_str(&text), source, ret_token, error)
+                        : command_fail(error, err, "%s: %s", source, apm_err_text(err));
+    if (!is_input)
+        (void)close(fd);
+    buf_release(&text);
+    return err;
+}
+
+static enum apm_err ask_github(const char *endpoint, const char *audience, char **ret_token,
+                               struct command_error *error)
+{
+    struct error_detail detail = {""};
+    struct buf url, body;
+    unsigned status = 0;
+
+    buf_init(&url, MIB);
+    buf_printf(&url, "%s%caudience=", endpoint, strchr(endpoint, '?') != NULL ? '&' : '?');
+    for (const unsigned char *at = (const unsigned char *)audience; *at != 0; at++)
+        buf_printf(&url, isalnum(*at) ? "%c" : "%%%02X", *at);
+    const struct fetch_request request = {.url = buf_str(&url),
+                                          .bearer = variable("ACTIONS_ID_TOKEN_REQUEST_TOKEN"),
+                                          .timeout_ms = GITHUB_TIMEOUT_MS,
+                                          .bytes_max = 2 * TOKEN_BYTES_MAX};
+    enum apm_err err = http_fetch(&request, &status, &body, &detail);
+    buf_release(&url);
+    if (err != APM_OK)
+        return command_fail(error, err, "cannot get a token from GitHub Actions: %s", detail.text);
+    json_t *answer = json_loads(buf_str(&body), 0, NULL);
+    if (status == 200) {
+        err = take(json_text(answer, "value"), "GitHub Actions", ret_token, error);
+    } else {
+        err = command_fail(error, status >= 500 ? APM_ERR_UNREACHABLE : APM_ERR_DENIED,
+                           "GitHub Actions gives no token: status %u", status);
+        command_hint(error, "the job needs the permission `id-token: write`");
+    }
+    json_decref(answer);
+    buf_release(&body);
+    return err;
+}
+
+enum apm_err id_token_find(const struct invocation *invocation, const char *audience,
+                           char **ret_token, struct command_error *ret_error)
+{
+    const char *given = variable(ID_TOKEN_VARIABLE),
+               *github = variable("ACTIONS_ID_TOKEN_REQUEST_URL");
+
+    if (has_option(invocation, OPTION_token_file))
+        return read_file(invocation->option[OPTION_token_file], "--token-file", ret_token,
+                         ret_error);
+    if (given != NULL)
+        return take(given, ID_TOKEN_VARIABLE, ret_token, ret_error);
+    if (github != NULL)
+        return ask_github(github, audience, ret_token, ret_error);
+    if (access(POD_TOKEN_FILE, F_OK) == 0)
+        return read_file(POD_TOKEN_FILE, POD_TOKEN_FILE, ret_token, ret_error);
+    (void)command_fail(ret_error, APM_ERR_USAGE, "no OIDC token was found");
+    command_hint(ret_error, "give --token-file or " ID_TOKEN_VARIABLE
+                            "; in GitHub Actions, the permission `id-token: write`; in a pod, a "
+                            "projected token at " POD_TOKEN_FILE);
+    return ret_error->err;
+}

@@ -1,0 +1,19 @@
+/*
+ * login_run - hands a login to a command or to a shell.
+ */
+#ifndef APM2_CLI_LOGIN_RUN_H
+#define APM2_CLI_LOGIN_RUN_H
+
+#include <jansson.h>
+
+#include "services/cli/login/login_folder.h"
+
+/* Runs the invocation's program, and then ends the login. Returns the program's exit code. */
+int login_run(const struct invocation *invocation, const struct login_folder *folder,
+              const json_t *login);
+/* Prints the lines for `eval`. */
+void login_print_exports(const struct login_folder *folder, const json_t *login);
+/* The variables that they set, as a new object. */
+json_t *login_environment(const struct login_folder *folder, const json_t *login);
+
+#endif
