@@ -11,8 +11,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
-#define FILE_BYTES_MAX 16384u
-#define TOKEN_BEGINNING "apm2_"
+#define FILE_BYTES_MAX 262144u
 #define TOKEN_RANDOM_BYTES 24u
 
 bool caller_name_is_valid(const char *name)
@@ -27,12 +26,13 @@ bool caller_name_is_valid(const char *name)
 
 void caller_token_new(char ret_token[CALLER_TOKEN_BYTES])
 {
-    _Static_assert(sizeof(TOKEN_BEGINNING) + 2 * TOKEN_RANDOM_BYTES == CALLER_TOKEN_BYTES, "size");
+    _Static_assert(sizeof(CALLER_TOKEN_BEGINNING) + 2 * TOKEN_RANDOM_BYTES == CALLER_TOKEN_BYTES,
+                   "size");
     uint8_t secret[TOKEN_RANDOM_BYTES];
 
     randombytes_buf(secret, sizeof(secret));
-    memcpy(ret_token, TOKEN_BEGINNING, sizeof(TOKEN_BEGINNING));
-    hex_encode(secret, sizeof(secret), ret_token + strlen(TOKEN_BEGINNING));
+    memcpy(ret_token, CALLER_TOKEN_BEGINNING, sizeof(CALLER_TOKEN_BEGINNING));
+    hex_encode(secret, sizeof(secret), ret_token + strlen(CALLER_TOKEN_BEGINNING));
     sodium_memzero(secret, sizeof(secret));
 }
 
@@ -62,18 +62,65 @@ bool caller_next_name(DIR *dir, const char *ending, char ret_name[CALLER_NAME_MA
     return false;
 }
 
+static const char *key_rights_field(bool may_write)
+{
+    return may_write ? "etcd_write" : "etcd_read";
+}
+
+bool caller_file_add_key_right(struct caller_file *file, const char *beginning, bool may_write)
+{
+    json_t *text = json_string(beginning);
+    const bool is_good = text != NULL && strlen(beginning) <= KEY_RIGHT_BYTES_MAX &&
+                         file->key_rights.n < KEY_RIGHTS_MAX;
+
+    json_decref(text);
+    if (!is_good)
+        return false;
+    struct key_right *right = &file->key_rights.list[file->key_rights.n++];
+    memcpy(right->beginning, beginning, strlen(beginning) + 1);
+    right->may_write = may_write;
+    return true;
+}
+
+void caller_file_describe_key_rights(const struct caller_file *file, json_t *object)
+{
+    for (uint32_t i = 0; i < file->key_rights.n; i++) {
+        const struct key_right *right = &file->key_rights.list[i];
+        const char *field = key_rights_field(right->may_write);
+        if (json_object_get(object, field) == NULL)
+            (void)json_object_set_new(object, field, json_array());
+        (void)json_array_append_new(json_object_get(object, field), json_string(right->beginning));
+    }
+}
+
+static bool read_key_rights(const json_t *json, struct caller_file *file, bool may_write)
+{
+    const json_t *list = json_object_get(json, key_rights_field(may_write));
+
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (!caller_file_add_key_right(file, json_string_value(json_array_get(list, i)), may_write))
+            return false;
+    return list == NULL || json_is_array(list);
+}
+
+/* A gateway that knows no rights by key must refuse the file, or it would allow all keys. */
+static const char *prefix_field(const struct caller_file *file)
+{
+    return file->key_rights.n > 0 ? "key_space" : "prefix";
+}
+
 /* An empty prefix allows all names, so it has to be spelled out. */
 static bool read_prefix(const json_t *json, struct caller_file *file)
 {
-    const json_t *prefix = json_object_get(json, "prefix");
+    const json_t *prefix = json_object_get(json, prefix_field(file));
 
     return (json_is_string(prefix) && json_string_length(prefix) == 0) ||
-           json_field_text(json, "prefix", file->prefix, sizeof(file->prefix));
+           json_field_text(json, prefix_field(file), file->prefix, sizeof(file->prefix));
 }
 
-static const char *credential_field(const struct caller_file *file)
+static const char *hash_field(bool is_certificate)
 {
-    return file->has_certificate ? "certificate_sha256" : "token_hash";
+    return is_certificate ? "certificate_sha256" : "token_hash";
 }
 
 uint64_t caller_file_accepts_until(const struct caller_file *file,
@@ -81,6 +128,10 @@ uint64_t caller_file_accepts_until(const struct caller_file *file,
 {
     const struct hash *shown = &credential->hash;
 
+    if (credential->is_certificate && client_authorities_have(&file->authorities, shown))
+        return UINT64_MAX;
+    if (credential->is_certificate && client_authorities_have(&file->previous_authorities, shown))
+        return file->previous_until_ms;
     if (file->has_certificate == credential->is_certificate &&
         sodium_memcmp(file->credential.b, shown->b, sizeof(shown->b)) == 0)
         return UINT64_MAX;
@@ -90,17 +141,41 @@ uint64_t caller_file_accepts_until(const struct caller_file *file,
                : 0;
 }
 
-static const char *previous_field(const struct caller_file *file)
+static bool read_authorities(const json_t *list, struct client_authorities *authorities)
 {
-    return file->previous.is_certificate ? "certificate_sha256" : "token_hash";
+    uint8_t der[CLIENT_AUTHORITIES_BYTES_MAX];
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *hex = json_array_get(list, i);
+        const size_t size = json_string_length(hex) / 2;
+        if (size == 0 || size > sizeof(der) || !hex_decode(json_string_value(hex), size, der) ||
+            !client_authorities_add(authorities, span_of(der, size)))
+            return false;
+    }
+    return authorities->n > 0;
+}
+
+/* Returns the field that is missing or wrong, or NULL. */
+static const char *read_credential(const json_t *json, bool *ret_is_certificate,
+                                   struct hash *ret_hash, struct client_authorities *authorities)
+{
+    const json_t *list = json_object_get(json, "authorities");
+
+    *ret_is_certificate = list != NULL || json_object_get(json, hash_field(true)) != NULL;
+    const char *field = hash_field(*ret_is_certificate);
+    if (list == NULL)
+        return json_field_hex(json, field, sizeof(ret_hash->b), ret_hash->b) ? NULL : field;
+    if (!json_field_text(json, "common_name", authorities->name, sizeof(authorities->name)))
+        return "common_name";
+    return read_authorities(list, authorities) ? NULL : "authorities";
 }
 
 static bool read_previous(const json_t *json, struct caller_file *file)
 {
-    file->previous.is_certificate = json_object_get(json, "certificate_sha256") != NULL;
-    return json == NULL || (json_field_hex(json, previous_field(file), sizeof(struct hash),
-                                           file->previous.hash.b) &&
-                            json_field_u64(json, "until_ms", INT64_MAX, &file->previous_until_ms));
+    return json == NULL ||
+           (read_credential(json, &file->previous.is_certificate, &file->previous.hash,
+                            &file->previous_authorities) == NULL &&
+            json_field_u64(json, "until_ms", INT64_MAX, &file->previous_until_ms));
 }
 
 static bool read_former(const json_t *list, struct caller_file *file)
@@ -117,17 +192,33 @@ static bool read_former(const json_t *list, struct caller_file *file)
 /* Returns the field that is missing or wrong, or NULL. */
 static const char *read_fields(const json_t *json, struct caller_file *file)
 {
-    file->has_certificate = json_object_get(json, "certificate_sha256") != NULL;
     if (!json_field_text(json, "namespace", file->space, sizeof(file->space)))
         return "namespace";
+    for (int may_write = 0; may_write < 2; may_write++)
+        if (!read_key_rights(json, file, may_write))
+            return key_rights_field(may_write);
+    /* Without any right it would not be confined at all. */
+    if (file->key_rights.n == 0 &&
+        (json_object_get(json, "key_space") != NULL || json_object_get(json, "etcd_read") != NULL ||
+         json_object_get(json, "etcd_write") != NULL))
+        return "etcd_read";
     if (!read_prefix(json, file))
-        return "prefix";
+        return prefix_field(file);
     if (!json_field_text(json, "capability", file->capability, sizeof(file->capability)))
         return "capability";
     if (!json_field_text(json, "rights", file->rights, sizeof(file->rights)))
         return "rights";
-    if (!json_field_hex(json, credential_field(file), sizeof(struct hash), file->credential.b))
-        return credential_field(file);
+    const json_t *oidc = json_object_get(json, "oidc");
+    file->allows_login = json_flag(json, "login");
+    if (oidc != NULL && oidc_rule_read(oidc, &file->oidc) != NULL)
+        return "oidc";
+    if (oidc != NULL)
+        file->credential = oidc_rule_hash(&file->oidc);
+    const char *wrong = oidc != NULL ? NULL
+                                     : read_credential(json, &file->has_certificate,
+                                                       &file->credential, &file->authorities);
+    if (wrong != NULL)
+        return wrong;
     if (!read_previous(json_object_get(json, "previous"), file))
         return "previous";
     return read_former(json_object_get(json, "former_capabilities"), file) ? NULL
@@ -153,18 +244,44 @@ enum apm_err caller_file_read(const char *path, const char *name, struct caller_
     return APM_OK;
 }
 
+static void write_credential(json_t *json, struct caller_credential credential,
+                             const struct client_authorities *authorities)
+{
+    if (authorities->n == 0) {
+        (void)json_object_set_new(json, hash_field(credential.is_certificate),
+                                  json_of_hex(credential.hash.b, sizeof(credential.hash.b)));
+        return;
+    }
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < authorities->n; i++) {
+        const struct span der = client_authorities_at(authorities, i);
+        char *hex = mem_new(2 * der.size + 1, 1);
+        hex_encode(der.data, der.size, hex);
+        (void)json_array_append_new(list, json_string(hex));
+        free(hex);
+    }
+    (void)json_object_set_new(json, "common_name", json_string(authorities->name));
+    (void)json_object_set_new(json, "authorities", list);
+}
+
 char *caller_file_text(const struct caller_file *file)
 {
-    json_t *json =
-        json_pack("{s:s, s:s, s:s, s:s, s:o}", "namespace", file->space, "prefix", file->prefix,
-                  "capability", file->capability, "rights", file->rights, credential_field(file),
-                  json_of_hex(file->credential.b, sizeof(file->credential.b)));
+    json_t *json = json_pack("{s:s, s:s, s:s, s:s}", "namespace", file->space, prefix_field(file),
+                             file->prefix, "capability", file->capability, "rights", file->rights);
 
-    if (file->previous_until_ms != 0)
-        (void)json_object_set_new(json, "previous",
-                                  json_pack("{s:o, s:I}", previous_field(file),
-                                            json_of_hex(file->previous.hash.b, sizeof(struct hash)),
-                                            "until_ms", (json_int_t)file->previous_until_ms));
+    caller_file_describe_key_rights(file, json);
+    if (file->allows_login)
+        (void)json_object_set_new(json, "login", json_true());
+    if (file->oidc.issuer[0] != 0)
+        (void)json_object_set_new(json, "oidc", oidc_rule_json(&file->oidc));
+    else
+        write_credential(json, (struct caller_credential){file->has_certificate, file->credential},
+                         &file->authorities);
+    if (file->previous_until_ms != 0) {
+        json_t *previous = json_pack("{s:I}", "until_ms", (json_int_t)file->previous_until_ms);
+        write_credential(previous, file->previous, &file->previous_authorities);
+        (void)json_object_set_new(json, "previous", previous);
+    }
     if (file->n_former > 0)
         (void)json_object_set_new(json, "former_capabilities", json_array());
     for (uint32_t i = 0; i < file->n_former; i++)

@@ -13,7 +13,10 @@
 #include <dirent.h>
 #include <jansson.h>
 
+#include "common/platform/keys/client_authorities.h"
 #include "common/platform/os/explain.h"
+#include "common/pure/etcd/key_rights.h"
+#include "common/platform/keys/oidc_rule.h"
 #include "common/pure/event/rights.h"
 
 #define CALLER_NAME_MAX 40u
@@ -28,7 +31,7 @@
 
 struct caller_credential {
     bool is_certificate;
-    struct hash hash;
+    struct hash hash; /* as `credential` below, or an id of struct client_authorities */
 };
 
 struct caller_file {
@@ -36,11 +39,16 @@ struct caller_file {
     char space[ID_BYTES_MAX + 1];
     char prefix[EVENT_RESOURCE_MAX + 1];
     char capability[ID_BYTES_MAX + 1];
-    char rights[RIGHTS_BYTES_MAX]; /* with blanks between them; only for people to read */
+    char rights[RIGHTS_BYTES_MAX]; /* with blanks between them */
+    struct key_rights key_rights;
+    struct oidc_rule oidc; /* if it has one, `credential` is oidc_rule_hash */
+    bool allows_login;
     bool has_certificate;
     struct hash credential; /* the certificate's SHA-256 fingerprint, or caller_token_hash */
     struct caller_credential previous; /* after a rotation with an overlap */
     uint64_t previous_until_ms;        /* Unix time; 0: there is none */
+    /* If there are any, they stand in place of the fingerprint, which is then zero. */
+    struct client_authorities authorities, previous_authorities;
     /* Other capabilities of its key, from renewals. Leases may still count for them. */
     char former[CALLER_FORMER_MAX][ID_BYTES_MAX + 1];
     uint32_t n_former;
@@ -50,10 +58,16 @@ struct caller_file {
 uint64_t caller_file_accepts_until(const struct caller_file *file,
                                    const struct caller_credential *credential);
 
+/* False: it is no UTF-8, is too long, or is one too many. */
+bool caller_file_add_key_right(struct caller_file *file, const char *beginning, bool may_write);
+/* Adds "etcd_read" and "etcd_write" to the object, if the caller has such rights. */
+void caller_file_describe_key_rights(const struct caller_file *file, json_t *object);
+
 /* Letters, digits, '-' and '_', beginning with a letter or digit. */
 bool caller_name_is_valid(const char *name);
 
 /* A token is 192 random bits, so a fast hash protects it. */
+#define CALLER_TOKEN_BEGINNING "apm2_"
 #define CALLER_TOKEN_BYTES 54u /* with its final 0 */
 void caller_token_new(char ret_token[CALLER_TOKEN_BYTES]);
 struct hash caller_token_hash(struct span token);

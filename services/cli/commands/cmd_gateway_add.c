@@ -1,9 +1,13 @@
 #include <stdio.h>
 
+#include "common/platform/keys/key_text.h"
+#include "common/platform/os/file.h"
+#include "common/platform/os/new_file.h"
 #include "services/cli/gateway/caller_folder.h"
 #include "services/cli/gateway/credential.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/capability_payload.h"
+#include "services/libapm2/apm2.h"
 
 /* A key has to hold some right to be an actor that may read. No event needs this one. */
 #define READ_ONLY_RIGHT "gateway/read"
@@ -26,19 +30,89 @@ static enum apm_err read_scope(const struct invocation *invocation, struct calle
                    space != NULL ? space : NAMESPACE_KERNEL);
     if (prefix != NULL)
         (void)snprintf(file->prefix, sizeof(file->prefix), "%s", prefix);
-    else
+    else if (!has_option(invocation, OPTION_voter))
         (void)snprintf(file->prefix, sizeof(file->prefix), "%s/", name);
+    return APM_OK;
+}
+
+static enum apm_err read_key_rights(const struct invocation *invocation, struct caller_file *file,
+                                    struct command_error *error)
+{
+    for (uint32_t i = 0; i < invocation->n_repeats; i++) {
+        const bool may_write = invocation->repeats[i].option == OPTION_etcd_write;
+        if ((may_write || invocation->repeats[i].option == OPTION_etcd_read) &&
+            !caller_file_add_key_right(file, invocation->repeats[i].value, may_write))
+            return command_fail(error, APM_ERR_USAGE,
+                                "--etcd-read and --etcd-write: give at most %u prefixes, each in "
+                                "UTF-8 and of at most %u bytes",
+                                KEY_RIGHTS_MAX, KEY_RIGHT_BYTES_MAX);
+    }
+    if (file->key_rights.n > 0 && !has_option(invocation, OPTION_prefix))
+        return command_fail(error, APM_ERR_USAGE,
+                            "--etcd-read and --etcd-write need --prefix, which is the same for all "
+                            "callers that share the keys");
+    if (has_option(invocation, OPTION_etcd_write) && has_option(invocation, OPTION_read_only))
+        return command_fail(error, APM_ERR_USAGE, "give --read-only or --etcd-write, not both");
     return APM_OK;
 }
 
 static void add_defaults(const struct invocation *invocation, json_t *grant)
 {
-    if (has_option(invocation, OPTION_read_only))
+    /* The policy grants the right to vote. */
+    const bool only_votes =
+        has_option(invocation, OPTION_voter) && !has_option(invocation, OPTION_right);
+
+    if (has_option(invocation, OPTION_read_only) || only_votes)
         (void)json_object_set_new(grant, "rights", json_pack("[s]", READ_ONLY_RIGHT));
     else if (!has_option(invocation, OPTION_right))
         (void)json_object_set_new(grant, "rights", json_pack("[s, s]", "lease/*", "object/*"));
     if (has_option(invocation, OPTION_parent))
         (void)json_object_set_new(grant, "from", json_string(invocation->option[OPTION_parent]));
+}
+
+/* The file is tried first, so that a wrong path adds no caller. */
+static enum apm_err check_voter(const struct invocation *invocation, struct command_error *error)
+{
+    const char *path = invocation->option[OPTION_voter];
+
+    if (path == NULL)
+        return APM_OK;
+    if (has_option(invocation, OPTION_login))
+        return command_fail(error, APM_ERR_USAGE,
+                            "give --voter or --login, not both: with a second key, a voter could "
+                            "approve their own request");
+    const enum apm_err err = new_file_write(path, span_of("", 0), 0644);
+    if (err != APM_OK)
+        return command_fail(error, APM_ERR_BAD_INPUT, "--voter: cannot create %s: %s", path,
+                            err == APM_ERR_BUSY ? "it exists" : file_write_err_text(err));
+    new_file_undo(path);
+    return APM_OK;
+}
+
+static int write_voter(const struct caller_folder *folder, const char *name)
+{
+    const char *path = folder->invocation->option[OPTION_voter];
+    struct command_error error = {0};
+    char pem[PEM_SHORT_BYTES_MAX];
+    struct apm2_key *pair = NULL;
+    struct key key;
+
+    if (caller_folder_read_key(folder, name, &pair, &error) != APM_OK)
+        return say_error(folder->invocation, &error);
+    memcpy(key.b, apm2_key_public(pair), sizeof(key.b));
+    apm2_key_close(&pair);
+    const enum apm_err err =
+        new_file_write(path, span_of(pem, key_text_write_public(&key, pem)), 0644);
+    if (err != APM_OK)
+        (void)command_fail(&error, err,
+                           "cannot write %s: %s; `apm2 gateway list --json` has the key", path,
+                           file_write_err_text(err));
+    else if (!say_is_json(folder->invocation))
+        (void)fprintf(stderr,
+                      "apm2: note: list %s as an approver; this gateway can then vote as %s, so "
+                      "give it fewer approvers than a policy needs\n",
+                      path, name);
+    return say_error(folder->invocation, &error);
 }
 
 int cmd_gateway_add(const struct invocation *invocation)
@@ -51,14 +125,26 @@ int cmd_gateway_add(const struct invocation *invocation)
 
     if (has_option(invocation, OPTION_read_only) && has_option(invocation, OPTION_right))
         return say_usage(invocation, "give --read-only or --right, not both");
+    if (has_option(invocation, OPTION_login) &&
+        (has_option(invocation, OPTION_etcd_read) || has_option(invocation, OPTION_etcd_write)))
+        return say_usage(invocation, "a login's key would bypass --etcd-read and --etcd-write");
     if (read_scope(invocation, &file, &error) != APM_OK ||
+        check_voter(invocation, &error) != APM_OK ||
+        read_key_rights(invocation, &file, &error) != APM_OK ||
         caller_folder_find(invocation, &folder, &error) != APM_OK ||
         credential_new(invocation, &file, token, &error) != APM_OK ||
         capability_terms(invocation, &grant, &error) != APM_OK)
         return say_error(invocation, &error);
     add_defaults(invocation, grant);
+    file.allows_login = has_option(invocation, OPTION_login);
     int code = caller_folder_add(&folder, &file, grant);
     if (code == 0)
         credential_report(invocation, &file, token);
-    return code;
+    if (code == 0 && file.allows_login)
+        (void)fprintf(stderr,
+                      "apm2: warning: a login's key reads beyond its prefix: all of the namespace "
+                      "%s, and with reads_open=1 all others\n",
+                      file.space);
+    return code == 0 && has_option(invocation, OPTION_voter) ? write_voter(&folder, file.name)
+                                                             : code;
 }

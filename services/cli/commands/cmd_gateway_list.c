@@ -5,6 +5,7 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/file.h"
 #include "services/cli/gateway/caller_folder.h"
+#include "services/cli/gateway/caller_votes.h"
 #include "services/cli/gateway/credential.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -61,6 +62,27 @@ static void collect(const struct caller_folder *folder, DIR *dir, json_t *rows)
     }
 }
 
+static void print_key_rights(const json_t *row, const char *field, const char *verb)
+{
+    char *list = json_dumps(json_object_get(row, field), 0);
+
+    if (list != NULL)
+        (void)printf("%s may %s the etcd keys below %s\n", json_text(row, "name"), verb, list);
+    free(list);
+}
+
+static void print_issuer(const json_t *row)
+{
+    const json_t *rule = json_object_get(row, "oidc");
+    char *claims = json_dumps(json_object_get(rule, "claims"), 0);
+
+    if (claims != NULL)
+        (void)printf("%s takes tokens of %s for %s with %s%s\n", json_text(row, "name"),
+                     json_text(rule, "issuer"), json_text(rule, "audience"), claims,
+                     json_flag(row, "login") ? ", also for logins" : "");
+    free(claims);
+}
+
 static void print_text(const struct caller_folder *folder, const json_t *rows)
 {
     static const char *const headers[] = {"NAME",   "STATE",  "CREDENTIAL", "NAMESPACE",
@@ -80,6 +102,11 @@ static void print_text(const struct caller_folder *folder, const json_t *rows)
                                            json_text(row, "rights"), json_text(row, "capability")});
     }
     table_print(&table);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        print_issuer(json_array_get(rows, i));
+        print_key_rights(json_array_get(rows, i), "etcd_read", "read");
+        print_key_rights(json_array_get(rows, i), "etcd_write", "write");
+    }
 }
 
 int cmd_gateway_list(const struct invocation *invocation)
@@ -105,5 +132,6 @@ int cmd_gateway_list(const struct invocation *invocation)
     else
         print_text(&folder, rows);
     json_decref(list);
+    caller_votes_warn(&folder);
     return 0;
 }

@@ -83,6 +83,9 @@ static enum apm_err add_old_terms(const struct invocation *invocation,
         (void)json_object_set_new(grant, "from", json_string(invocation->option[OPTION_parent]));
     copy_unless_given(grant, "from", json_object_get(old, "parent"));
     copy_unless_given(grant, "leases_max", json_object_get(old, "leases_max"));
+    if (!has_option(invocation, OPTION_ttl) && json_u64(old, "expires_ms") != 0)
+        copy_unless_given(grant, "expires_at_ms", json_object_get(old, "expires_ms"));
+    copy_unless_given(grant, "actors_max", json_object_get(old, "actors_max"));
     /* The gateway's user can write the file, and must not gain rights by that. */
     bool is_same = old != NULL && strcmp(json_text(old, "resource_prefix"), file->prefix) == 0 &&
                    json_equal(json_object_get(old, "subject"), json_object_get(grant, "subject"));
@@ -106,6 +109,15 @@ static void report(const struct invocation *invocation, const struct caller_file
     json_decref(json);
 }
 
+/* Validators charge the capability that took a lease or wrote an object, and those above it. */
+static void note_fresh_quota(const struct caller_file *file)
+{
+    (void)fprintf(stderr,
+                  "apm2: note: the leases and objects that %s has now do not count against the new "
+                  "quota; only a quota of its --parent lasts through renewals\n",
+                  file->name);
+}
+
 int cmd_gateway_renew(const struct invocation *invocation)
 {
     struct command_error error = {0};
@@ -113,8 +125,9 @@ int cmd_gateway_renew(const struct invocation *invocation)
     struct caller_file file;
     json_t *grant = NULL;
 
-    if (!has_option(invocation, OPTION_ttl))
-        return say_usage(invocation, "say for how long, as in --ttl 90d");
+    if (!has_option(invocation, OPTION_ttl) && !has_option(invocation, OPTION_leases_max))
+        return say_usage(invocation,
+                         "say for how long, as in --ttl 90d, or give a new --leases-max");
     if (caller_folder_find(invocation, &folder, &error) != APM_OK ||
         caller_folder_read(&folder, invocation->args[0], CALLER_IN_FORCE, &file, &error) !=
             APM_OK ||
@@ -125,8 +138,11 @@ int cmd_gateway_renew(const struct invocation *invocation)
         json_decref(grant);
         return say_error(invocation, &error);
     }
+    const bool has_quota = json_u64(grant, "leases_max") != 0;
     int code = caller_folder_renew(&folder, &file, grant);
     if (code == 0)
         report(invocation, &file);
+    if (code == 0 && has_quota && !say_is_json(invocation))
+        note_fresh_quota(&file);
     return code;
 }

@@ -18,11 +18,16 @@ int cmd_gateway_rotate(const struct invocation *invocation)
         caller_folder_read(&folder, invocation->args[0], CALLER_IN_FORCE, &file, &error) != APM_OK)
         return say_error(invocation, &error);
     bool had_certificate = file.has_certificate;
+    if (file.oidc.issuer[0] != 0 && (overlap_ms > 0 || !has_option(invocation, OPTION_issuer)))
+        return say_usage(invocation, "this caller takes OIDC tokens: give its new --issuer, "
+                                     "--audience and --claim, without --overlap");
+    const char *old_kind = file.authorities.n > 0 ? "authority" : "certificate";
     if (overlap_ms > EVENT_TTL_MAX_MS)
         return say_usage(invocation, "--overlap: at most a year");
     if (file.previous_until_ms > clock_wall_ms() && !say_is_json(invocation))
         (void)fprintf(stderr, "apm2: note: this ends the overlap of the last rotation\n");
     file.previous = (struct caller_credential){file.has_certificate, file.credential};
+    file.previous_authorities = file.authorities;
     file.previous_until_ms = overlap_ms > 0 ? clock_wall_ms() + overlap_ms : 0;
     if (credential_new(invocation, &file, token, &error) != APM_OK ||
         caller_folder_replace(&folder, &file, &error) != APM_OK)
@@ -30,12 +35,11 @@ int cmd_gateway_rotate(const struct invocation *invocation)
     credential_report(invocation, &file, token);
     if (overlap_ms > 0 && !say_is_json(invocation))
         (void)fprintf(stderr, "apm2: note: the old %s works for another %s\n",
-                      had_certificate ? "certificate" : "token",
-                      invocation->option[OPTION_overlap]);
+                      had_certificate ? old_kind : "token", invocation->option[OPTION_overlap]);
     if (had_certificate && overlap_ms == 0 && !file.has_certificate && !say_is_json(invocation))
         (void)fprintf(stderr,
-                      "apm2: note: its certificate no longer works; to use one again: "
-                      "apm2 gateway rotate %s --certificate FILE\n",
-                      file.name);
+                      "apm2: note: its %s no longer works; to use one again: "
+                      "apm2 gateway rotate %s --%s FILE\n",
+                      old_kind, file.name, old_kind);
     return 0;
 }

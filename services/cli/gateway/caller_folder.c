@@ -13,11 +13,16 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/os/new_file.h"
 #include "common/pure/event/outcome.h"
+#include "services/cli/cluster/programs.h"
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_report.h"
 #include "services/cli/submit/submit_session.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/submit/submitter.h"
+#include "services/cli/submit/grantee.h"
+
+/* The gateway needs it for logins. It is not among the rights in the file, which logins get. */
+#define LOGIN_RIGHT "capability/delegate"
 
 /* ---- the folder ---- */
 
@@ -38,7 +43,7 @@ static enum apm_err find_on_host(struct caller_folder *folder, struct command_er
         (void)command_fail(error, err, "%s", buf_str(&message));
     conf_destroy(&conf);
     buf_release(&message);
-    return err;
+    return err == APM_OK ? programs_check_path(folder->dir, error) : err;
 }
 
 enum apm_err caller_folder_find(const struct invocation *invocation,
@@ -130,6 +135,19 @@ enum apm_err caller_folder_read_key(const struct caller_folder *folder, const ch
     return is_read ? APM_OK : command_fail_detail(ret_error, &why);
 }
 
+static bool shares_credential(const struct caller_file *file, const struct caller_file *other)
+{
+    const uint32_t n = file->authorities.n;
+
+    for (uint32_t i = 0; i < (n > 0 ? n : 1); i++) {
+        const struct caller_credential credential = {
+            file->has_certificate, n > 0 ? file->authorities.ids[i] : file->credential};
+        if (caller_file_accepts_until(other, &credential) > clock_wall_ms())
+            return true;
+    }
+    return false;
+}
+
 /* Beside the other callers. */
 static enum apm_err check_room(const struct caller_folder *folder, const struct caller_file *file,
                                struct command_error *error)
@@ -151,11 +169,12 @@ static enum apm_err check_room(const struct caller_folder *folder, const struct 
                                "gateway with a folder of its own",
                                CALLERS_MAX);
         else if (caller_folder_read(folder, name, CALLER_IN_FORCE, &other, &ignored) == APM_OK &&
-                 caller_file_accepts_until(
-                     &other, &(struct caller_credential){file->has_certificate, file->credential}) >
-                     clock_wall_ms())
+                 shares_credential(file, &other))
             err = command_fail(error, APM_ERR_REJECTED,
-                               "the caller %s has this certificate; each needs its own", name);
+                               "the caller %s has this %s; each needs its own", name,
+                               file->authorities.n > 0     ? "authority and common name"
+                               : file->oidc.issuer[0] != 0 ? "set of claims"
+                                                           : "certificate");
     }
     (void)closedir(dir);
     return err;
@@ -215,26 +234,53 @@ static bool is_ended_already(const struct batch *batch)
 
 struct submission {
     const char *type, *space;
-    json_t *payload; /* consumed */
-    int exit_code;   /* of the failure, which has been reported */
+    json_t *payload;    /* consumed */
+    int exit_code;      /* of the failure, which has been reported */
+    const char *caller; /* the name of a grant's subject; NULL for a revocation */
 };
 
-static enum verdict submit(const struct invocation *invocation, struct submission *submission)
+static enum apm_err send_event(const struct caller_folder *folder,
+                               const struct submit_session *session,
+                               const struct submission *submission, struct batches *batches,
+                               struct command_error *error)
 {
-    json_t *events = json_pack("[{s:s, s:s, s:o}]", "type", submission->type, "namespace",
-                               submission->space, "payload", submission->payload);
+    struct grantee grantee;
+
+    if (submission->caller == NULL) {
+        *batches = (struct batches){mem_new(1, sizeof(struct batch)), 1};
+        return submit_events(session,
+                             json_pack("[{s:s, s:s, s:O}]", "type", submission->type, "namespace",
+                                       submission->space, "payload", submission->payload),
+                             batches->list, error);
+    }
+    char *path = caller_path(folder->dir, submission->caller, CALLER_KEY);
+    enum apm_err err = actor_key_read_all(path, NULL, &grantee, error);
+    if (err == APM_OK)
+        err = grantee_submit(&grantee,
+                             &(struct grantor){folder->invocation, session, submission->space},
+                             submission->payload, batches, error);
+    sign_pair_wipe(&grantee.pair);
+    free(path);
+    return err;
+}
+
+static enum verdict submit(const struct caller_folder *folder, struct submission *submission)
+{
+    const struct invocation *invocation = folder->invocation;
     struct command_error error = {0};
     struct submit_session session;
 
     if (submit_session_open(invocation, &session, &error) != APM_OK) {
-        json_decref(events);
+        json_decref(submission->payload);
         submission->exit_code = say_error(invocation, &error);
         return VERDICT_NOT_DONE;
     }
-    struct batches batches = {mem_new(1, sizeof(struct batch)), 1};
+    struct batches batches = {0};
+    const enum apm_err err = send_event(folder, &session, submission, &batches, &error);
     const struct batch *batch = batches.list;
     enum verdict verdict = VERDICT_NOT_DONE;
-    if (submit_events(&session, events, batches.list, &error) != APM_OK) {
+    json_decref(submission->payload);
+    if (err != APM_OK) {
         submission->exit_code = say_error(invocation, &error);
     } else if ((batch->state == BATCH_FINAL && batch->codes[0] == 0) ||
                (strcmp(submission->type, "CapabilityRevoked") == 0 && is_ended_already(batch))) {
@@ -270,13 +316,32 @@ static enum apm_err fail_taken(const struct caller_folder *folder, const char *n
     return error->err;
 }
 
-/* The id is new each time, because a revoked one stays taken for as long as it has leases. */
-static void complete(struct caller_file *file, const json_t *rights)
+static struct joint_name find_member(const struct invocation *invocation, const char *space)
 {
+    struct submit_session session;
+
+    if (submit_session_open(invocation, &session, &(struct command_error){0}) != APM_OK)
+        return (struct joint_name){""};
+    const struct joint_name member =
+        grantor_find_member(&(struct grantor){invocation, &session, space}, NULL);
+    submit_session_close(&session);
+    return member;
+}
+
+/* The id is new each time, because a revoked one stays taken for as long as it has leases. In a
+ * joint namespace it is one that no other member can take first. */
+static void complete(const struct caller_folder *folder, struct caller_file *file,
+                     const json_t *rights)
+{
+    const struct joint_name member = find_member(folder->invocation, file->space);
     size_t size = 0;
 
-    (void)snprintf(file->capability, sizeof(file->capability), "gateway-%s-%08x", file->name,
-                   randombytes_random());
+    if (joint_name_is_set(&member))
+        (void)snprintf(file->capability, sizeof(file->capability), "@%s/gateway-%.13s-%08x",
+                       member.text, file->name, randombytes_random());
+    else
+        (void)snprintf(file->capability, sizeof(file->capability), "gateway-%s-%08x", file->name,
+                       randombytes_random());
     for (size_t i = 0; i < json_array_size(rights) && size < sizeof(file->rights); i++) {
         int n = snprintf(file->rights + size, sizeof(file->rights) - size, "%s%s", i > 0 ? " " : "",
                          json_string_value(json_array_get(rights, i)));
@@ -313,11 +378,13 @@ int caller_folder_add(const struct caller_folder *folder, struct caller_file *fi
 {
     bool has_parent = json_object_get(grant, "from") != NULL;
     struct submission submission = {has_parent ? "CapabilityDelegated" : "CapabilityGranted",
-                                    file->space, grant, 0};
+                                    file->space, grant, 0, file->name};
     struct command_error error = {0};
     struct key key = {{0}};
 
-    complete(file, json_object_get(grant, "rights"));
+    complete(folder, file, json_object_get(grant, "rights"));
+    if (file->allows_login && strstr(file->rights, LOGIN_RIGHT) == NULL)
+        (void)json_array_append_new(json_object_get(grant, "rights"), json_string(LOGIN_RIGHT));
     if (write_new(folder, file, &key, &error) != APM_OK) {
         json_decref(grant);
         return say_error(folder->invocation, &error);
@@ -326,7 +393,7 @@ int caller_folder_add(const struct caller_folder *folder, struct caller_file *fi
     (void)json_object_set_new(grant, "subject", json_of_hex(key.b, sizeof(key.b)));
     if (file->prefix[0] != 0)
         (void)json_object_set_new(grant, "resource_prefix", json_string(file->prefix));
-    enum verdict verdict = submit(folder->invocation, &submission);
+    enum verdict verdict = submit(folder, &submission);
     if (verdict == VERDICT_NOT_DONE) {
         remove_file(folder, file->name, CALLER_KEY);
         remove_file(folder, file->name, CALLER_OFF);
@@ -347,11 +414,11 @@ int caller_folder_add(const struct caller_folder *folder, struct caller_file *fi
 static int revoke_capability(const struct caller_folder *folder, const char *space, const char *id)
 {
     struct submission submission = {"CapabilityRevoked", space,
-                                    json_pack("{s:s}", "capability_id", id), 0};
+                                    json_pack("{s:s}", "capability_id", id), 0, NULL};
 
     if (has_option(folder->invocation, OPTION_release_leases))
         (void)json_object_set_new(submission.payload, "release_leases", json_integer(1));
-    return submit(folder->invocation, &submission) == VERDICT_DONE ? 0 : submission.exit_code;
+    return submit(folder, &submission) == VERDICT_DONE ? 0 : submission.exit_code;
 }
 
 /* The new capability is listed in the file before it is granted, so that a revocation finds it
@@ -360,11 +427,11 @@ int caller_folder_renew(const struct caller_folder *folder, struct caller_file *
 {
     struct submission submission = {json_object_get(grant, "from") != NULL ? "CapabilityDelegated"
                                                                            : "CapabilityGranted",
-                                    file->space, grant, 0};
+                                    file->space, grant, 0, file->name};
     struct command_error error = {0};
     struct caller_file before = *file;
 
-    complete(file, NULL);
+    complete(folder, file, NULL);
     memcpy(before.former[before.n_former++], file->capability, sizeof(file->capability));
     memcpy(file->former[file->n_former++], before.capability, sizeof(file->capability));
     if (caller_folder_replace(folder, &before, &error) != APM_OK) {
@@ -372,7 +439,7 @@ int caller_folder_renew(const struct caller_folder *folder, struct caller_file *
         return say_error(folder->invocation, &error);
     }
     (void)json_object_set_new(grant, "capability_id", json_string(file->capability));
-    if (submit(folder->invocation, &submission) != VERDICT_DONE)
+    if (submit(folder, &submission) != VERDICT_DONE)
         return submission.exit_code;
     if (caller_folder_replace(folder, file, &error) != APM_OK)
         return say_error(folder->invocation, &error);

@@ -1,16 +1,19 @@
 #include "services/cli/gateway/credential.h"
 
 #include <openssl/x509.h>
+#include <sodium.h>
 #include <stdio.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/pem.h"
 #include "common/platform/keys/private_file.h"
+#include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "services/cli/gateway/authority_option.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
-#include "common/platform/os/clock.h"
+#include "services/cli/gateway/issuer_options.h"
 
 /* The file may also hold the client's private key. NULL: it has no certificate. */
 static X509 *first_certificate(struct private_file *file)
@@ -55,12 +58,50 @@ enum apm_err credential_new(const struct invocation *invocation, struct caller_f
 {
     ret_token[0] = 0;
     file->has_certificate = has_option(invocation, OPTION_certificate);
+    if (issuer_options_read(invocation, &file->oidc, ret_error) != APM_OK)
+        return ret_error->err;
+    if (has_option(invocation, OPTION_authority)) {
+        if (file->has_certificate || file->oidc.issuer[0] != 0)
+            return command_fail(ret_error, APM_ERR_USAGE, "give --%s or --authority, not both",
+                                file->has_certificate ? "certificate" : "issuer");
+        file->has_certificate = true;
+        file->credential = (struct hash){{0}};
+        return authority_option_read(invocation, file, ret_error);
+    }
+    if (has_option(invocation, OPTION_common_name))
+        return command_fail(ret_error, APM_ERR_USAGE, "--common-name needs --authority");
+    file->authorities.n = 0;
+    if (file->oidc.issuer[0] != 0) {
+        file->credential = oidc_rule_hash(&file->oidc);
+        return APM_OK;
+    }
     if (file->has_certificate)
         return read_fingerprint(invocation->option[OPTION_certificate], &file->credential,
                                 ret_error);
     caller_token_new(ret_token);
     file->credential = caller_token_hash(span_of(ret_token, strlen(ret_token)));
     return APM_OK;
+}
+
+static struct hash authority_fingerprint(const struct caller_file *file, uint32_t i)
+{
+    const struct span der = client_authorities_at(&file->authorities, i);
+    struct hash fingerprint;
+
+    (void)crypto_hash_sha256(fingerprint.b, der.data, der.size);
+    return fingerprint;
+}
+
+static void describe_authorities(const struct caller_file *file, json_t *json)
+{
+    json_t *list = json_array();
+
+    for (uint32_t i = 0; i < file->authorities.n; i++)
+        (void)json_array_append_new(
+            list, json_of_hex(authority_fingerprint(file, i).b, sizeof(struct hash)));
+    (void)json_object_set_new(json, "credential", json_string("authority"));
+    (void)json_object_set_new(json, "common_name", json_string(file->authorities.name));
+    (void)json_object_set_new(json, "authorities_sha256", list);
 }
 
 json_t *credential_describe(const struct caller_file *file)
@@ -70,13 +111,29 @@ json_t *credential_describe(const struct caller_file *file)
                   "prefix", file->prefix, "rights", file->rights, "capability", file->capability,
                   "credential", file->has_certificate ? "certificate" : "token");
 
-    if (file->has_certificate)
+    if (file->authorities.n > 0)
+        describe_authorities(file, json);
+    else if (file->has_certificate)
         (void)json_object_set_new(json, "certificate_sha256",
                                   json_of_hex(file->credential.b, sizeof(file->credential.b)));
+    if (file->oidc.issuer[0] != 0)
+        (void)json_object_update_new(json, json_pack("{s:s, s:o, s:b}", "credential", "oidc",
+                                                     "oidc", oidc_rule_json(&file->oidc), "login",
+                                                     file->allows_login));
+    caller_file_describe_key_rights(file, json);
     if (file->previous_until_ms > clock_wall_ms())
         (void)json_object_set_new(json, "previous_until_ms",
                                   json_integer((json_int_t)file->previous_until_ms));
     return json;
+}
+
+static void print_rule(const struct oidc_rule *rule)
+{
+    print_field("issuer", "%s", rule->issuer);
+    print_field("keys", "%s", rule->keys.location);
+    print_field("audience", "%s", rule->audience);
+    for (uint32_t i = 0; i < rule->n_claims; i++)
+        print_field("claim", "%s", rule->claims[i]);
 }
 
 void credential_report(const struct invocation *invocation, const struct caller_file *file,
@@ -84,7 +141,7 @@ void credential_report(const struct invocation *invocation, const struct caller_
 {
     if (say_is_json(invocation)) {
         json_t *json = credential_describe(file);
-        if (!file->has_certificate)
+        if (token[0] != 0)
             (void)json_object_set_new(json, "token", json_string(token));
         output_json(json);
         json_decref(json);
@@ -94,7 +151,24 @@ void credential_report(const struct invocation *invocation, const struct caller_
     print_field("namespace", "%s", file->space);
     print_field("prefix", "%s", file->prefix[0] != 0 ? file->prefix : "(all names)");
     print_field("rights", "%s", file->rights);
+    for (uint32_t i = 0; i < file->key_rights.n; i++) {
+        const struct key_right *right = &file->key_rights.list[i];
+        print_field(right->may_write ? "etcd write" : "etcd read", "%s",
+                    right->beginning[0] != 0 ? right->beginning : "(all keys)");
+    }
     print_field("capability", "%s", file->capability);
+    if (file->oidc.issuer[0] != 0) {
+        print_rule(&file->oidc);
+        return;
+    }
+    for (uint32_t i = 0; i < file->authorities.n; i++) {
+        const struct hash fingerprint = authority_fingerprint(file, i);
+        print_field("authority", "%s", hash_to_text(&fingerprint).text);
+    }
+    if (file->authorities.n > 0) {
+        print_field("common name", "%s", file->authorities.name);
+        return;
+    }
     if (file->has_certificate) {
         print_field("certificate", "%s", hash_to_text(&file->credential).text);
         return;

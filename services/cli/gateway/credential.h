@@ -1,5 +1,5 @@
 /*
- * credential - a caller's new token, or the certificate that --certificate names.
+ * credential - a caller's new token, or what --certificate or --authority names.
  */
 #ifndef APM2_CLI_CREDENTIAL_H
 #define APM2_CLI_CREDENTIAL_H

@@ -8,6 +8,7 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/program.h"
+#include "services/cli/cluster/programs.h"
 #include "services/cli/dev/dev_ports.h"
 #include "services/cli/gateway/caller_folder.h"
 
@@ -40,11 +41,12 @@ static enum apm_err write_settings(const struct cluster *cluster, uint32_t index
         &text,
         "# Written by each `apm2 dev up --gateway`. Without this file, the node has no "
         "gateway.\n"
-        "gateway_listen: \"http://" DEV_GATEWAY_CALLER "@%s:%u\"\n"
+        "gateway_listen: \"http://%s%s:%u\"\n"
         "gateway_callers: \"%s/" DEV_CALLERS "\"\n"
         "gateway_proposals: \"%s\"\n"
         "gateway_urls: \"",
-        node->address, DEV_GATEWAY_PORT, cluster->dir, cluster->dir);
+        cluster->actor_key[0] != 0 ? DEV_GATEWAY_CALLER "@" : "", node->address, DEV_GATEWAY_PORT,
+        cluster->dir, cluster->dir);
     for (uint32_t i = 0; i < cluster->n; i++)
         (void)buf_printf(&text, "http://%s:%u%s", cluster->nodes[(index + i) % cluster->n].address,
                          DEV_GATEWAY_PORT, i + 1 < cluster->n ? ", " : "\"\n");
@@ -64,7 +66,7 @@ enum apm_err dev_gateway_configure(const struct cluster *cluster, struct command
     if (!program_find("gateway", "apm2-gateway", program)) {
         (void)command_fail(ret_error, APM_ERR_CONFIG,
                            "apm2-gateway is missing from this program's directory");
-        command_hint(ret_error, "ninja -C build gateway, or install all of APM2");
+        command_hint(ret_error, PROGRAMS_INSTALL_HINT);
         return ret_error->err;
     }
     for (uint32_t i = 0; i < cluster->n; i++)

@@ -1,0 +1,97 @@
+#include "services/cli/gateway/authority_option.h"
+
+#include <openssl/x509v3.h>
+#include <stdio.h>
+
+#include "common/platform/keys/pem.h"
+#include "common/platform/keys/private_file.h"
+
+#define LABEL "CERTIFICATE"
+
+static enum apm_err read_name(const char *given, struct caller_file *file,
+                              struct command_error *error)
+{
+    if (given == NULL && file->authorities.n > 0)
+        return APM_OK;
+    const char *name = given != NULL ? given : file->name;
+    json_t *text = json_string(name);
+    const bool is_utf8 = text != NULL;
+
+    json_decref(text);
+    if (!is_utf8 || name[0] == 0 || strlen(name) >= CLIENT_NAME_BYTES)
+        return command_fail(error, APM_ERR_USAGE, "--common-name: give 1 to %u bytes of UTF-8",
+                            CLIENT_NAME_BYTES - 1);
+    if (strncmp(name + (name[0] == '/'), "CN=", 3) == 0)
+        return command_fail(error, APM_ERR_USAGE, "--common-name: give only what follows CN=");
+    (void)snprintf(file->authorities.name, sizeof(file->authorities.name), "%s", name);
+    return APM_OK;
+}
+
+/* Adds the text's first certificate, unless it has expired. Returns what is wrong, or NULL. */
+static const char *add_first(struct span text, struct client_authorities *authorities)
+{
+    uint8_t der[CLIENT_AUTHORITIES_BYTES_MAX];
+    const uint8_t *at = der;
+    const size_t size = pem_decode(text, LABEL, der, sizeof(der));
+    X509 *certificate = d2i_X509(NULL, &at, (long)size);
+    const char *flaw = NULL;
+
+    if (certificate == NULL)
+        flaw = "is damaged; copy the file again";
+    else if (X509_check_ca(certificate) == 0)
+        flaw = "is not that of an authority; give its issuer's, or use --certificate";
+    else if (X509_cmp_current_time(X509_get0_notAfter(certificate)) > 0 &&
+             !client_authorities_add(authorities, span_of(der, size)))
+        flaw = "is one too many; give only the authorities of this caller";
+    X509_free(certificate);
+    return flaw;
+}
+
+static enum apm_err add_all(const char *path, struct span text,
+                            struct client_authorities *authorities, struct command_error *error)
+{
+    const uint32_t n = pem_count(text, LABEL);
+
+    if (n == 0) {
+        (void)command_fail(error, APM_ERR_BAD_INPUT, "--authority: %s has no PEM certificate",
+                           path);
+        command_hint(error, "give the file with BEGIN CERTIFICATE; `openssl x509 -inform der` "
+                            "converts a binary one");
+        return error->err;
+    }
+    authorities->n = 0;
+    for (uint32_t i = 1; i <= n; i++, text = pem_skip(text, LABEL)) {
+        const char *flaw = add_first(text, authorities);
+        if (flaw != NULL)
+            return command_fail(error, APM_ERR_BAD_INPUT, "--authority: certificate %u in %s %s", i,
+                                path, flaw);
+    }
+    if (authorities->n == 0)
+        return command_fail(error, APM_ERR_BAD_INPUT,
+                            "--authority: %s has expired; give the renewed certificate", path);
+    return APM_OK;
+}
+
+enum apm_err authority_option_read(const struct invocation *invocation, struct caller_file *file,
+                                   struct command_error *ret_error)
+{
+    const char *path = invocation->option[OPTION_authority];
+    struct error_detail detail = {""};
+    struct private_file content; /* it may also hold the authority's key */
+    struct private_text room;
+
+    if (read_name(invocation->option[OPTION_common_name], file, ret_error) != APM_OK)
+        return ret_error->err;
+    enum apm_err err = private_file_read(path, PRIVATE_FILE_UNCHECKED, &content, &detail);
+    if (err != APM_OK)
+        (void)command_fail(ret_error, err, "--authority: %s", detail.text);
+    else if (content.size >= sizeof(content.bytes))
+        err = command_fail(
+            ret_error, APM_ERR_BAD_INPUT,
+            "--authority: %s has 16 KiB or more; give only the authorities of this caller", path);
+    else
+        err = add_all(path, private_file_text(&content, &room), &file->authorities, ret_error);
+    private_text_wipe(&room);
+    private_file_wipe(&content);
+    return err;
+}

@@ -1,0 +1,211 @@
+#include "services/cli/gateway/caller_votes.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/pure/base/hash.h"
+#include "services/cli/approval/approval_call.h"
+#include "services/cli/approval/policy_text.h"
+#include "services/cli/cluster/reading.h"
+#include "services/cli/output/output_text.h"
+#include "services/cli/submit/actor_key.h"
+
+#define PATIENCE "2s"
+#define CAPABILITY_MARK "gateway-"
+
+/* {"name", "namespace"} of each caller in force, or only of the one with this name, by key. */
+static json_t *read_callers(const struct caller_folder *folder, const char *only)
+{
+    json_t *callers = json_object();
+    DIR *dir = opendir(folder->dir);
+    char name[CALLER_NAME_MAX + 1], hex[ACTOR_KEY_TEXT];
+
+    while (dir != NULL && caller_next_name(dir, CALLER_IN_FORCE, name)) {
+        struct command_error ignored = {0};
+        struct apm2_key *key = NULL;
+        struct caller_file file;
+        if ((only != NULL && strcmp(name, only) != 0) ||
+            caller_folder_read(folder, name, CALLER_IN_FORCE, &file, &ignored) != APM_OK ||
+            caller_folder_read_key(folder, name, &key, &ignored) != APM_OK)
+            continue;
+        hex_encode(apm2_key_public(key), sizeof(struct key), hex);
+        apm2_key_close(&key);
+        (void)json_object_set_new(callers, hex,
+                                  json_pack("{s:s, s:s}", "name", name, "namespace", file.space));
+    }
+    if (dir != NULL)
+        (void)closedir(dir);
+    return callers;
+}
+
+/* Those of the callers' namespaces. They are read with the callers' keys, because a gateway's host
+ * may have no other. */
+static json_t *read_policies(const struct caller_folder *folder, json_t *callers)
+{
+    json_t *policies = json_array(), *done = json_object();
+    enum apm_err err = APM_OK;
+
+    for (void *at = json_object_iter(callers);
+         at != NULL && (err == APM_OK || err == APM_ERR_DENIED);
+         at = json_object_iter_next(callers, at)) {
+        const json_t *caller = json_object_iter_value(at);
+        const char *space = json_text(caller, "namespace");
+        if (json_object_get(done, space) != NULL)
+            continue;
+        char *path = caller_path(folder->dir, json_text(caller, "name"), CALLER_KEY);
+        const struct invocation as_caller = {
+            .command = folder->invocation->command,
+            .option = {[OPTION_cluster] = folder->invocation->option[OPTION_cluster],
+                       [OPTION_key] = path,
+                       [OPTION_namespace] = space,
+                       [OPTION_timeout] = PATIENCE,
+                       [OPTION_json] = ""}};
+        json_t *body = NULL;
+        err = approval_read(&as_caller, (struct apm2_approval_task){.verb = APM2_APPROVAL_POLICIES},
+                            &body, &(struct command_error){0});
+        (void)json_array_extend(policies, json_object_get(body, "policies"));
+        (void)json_object_set_new(done, space, body);
+        free(path);
+    }
+    json_decref(done);
+    return policies;
+}
+
+/* The policy's voters whose keys the callers have, as a new array. */
+static json_t *voters_among(const json_t *policy, const json_t *callers)
+{
+    const json_t *voters = json_object_get(policy, "voters");
+    json_t *found = json_array();
+
+    for (size_t i = 0; i < json_array_size(voters) && !json_flag(policy, "retired"); i++) {
+        json_t *voter = json_array_get(voters, i);
+        if (!json_flag(voter, "revoked") &&
+            json_object_get(callers, policy_current_key(voter)) != NULL)
+            (void)json_array_append(found, voter);
+    }
+    return found;
+}
+
+/* NULL: the callers do not suffice. */
+static json_t *describe_power(const json_t *policy, const json_t *callers, const char *who)
+{
+    json_t *voters = voters_among(policy, callers), *sentence = NULL;
+    struct buf names;
+
+    buf_init(&names, 4 * KIB);
+    for (size_t i = 0; i < json_array_size(voters); i++)
+        buf_printf(
+            &names, "%s%s", i > 0 ? ", " : "",
+            json_text(json_object_get(callers, policy_current_key(json_array_get(voters, i))),
+                      "name"));
+    if (json_array_size(voters) > 0 && policy_count_groups(voters) >= json_u64(policy, "need"))
+        sentence = json_sprintf(
+            "%s can approve alone under the policy %s in %s, with the keys of %s", who,
+            json_text(policy, "policy"), json_text(policy, "namespace"), buf_str(&names));
+    buf_release(&names);
+    json_decref(voters);
+    return sentence;
+}
+
+json_t *caller_votes_survey(const struct caller_folder *folder)
+{
+    json_t *callers = read_callers(folder, NULL), *policies = read_policies(folder, callers);
+    json_t *sentences = json_array();
+
+    for (size_t i = 0; i < json_array_size(policies); i++)
+        (void)json_array_append_new(
+            sentences, describe_power(json_array_get(policies, i), callers, "one gateway"));
+    json_decref(policies);
+    json_decref(callers);
+    return sentences;
+}
+
+/* Consumes the sentence, which may be NULL. */
+static void warn(json_t *sentence)
+{
+    if (sentence == NULL)
+        return;
+    (void)fflush(stdout);
+    (void)fprintf(stderr, "apm2: warning: %s; " CALLER_VOTES_ADVICE "\n",
+                  json_string_value(sentence));
+    json_decref(sentence);
+}
+
+void caller_votes_warn(const struct caller_folder *folder)
+{
+    json_t *sentences = caller_votes_survey(folder);
+
+    for (size_t i = 0; i < json_array_size(sentences); i++)
+        warn(json_incref(json_array_get(sentences, i)));
+    json_decref(sentences);
+}
+
+static void add_foreign_callers(const json_t *rows, const json_t *local, json_t *callers)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *id = json_text(row, "id"), *key = json_text(row, "subject");
+        const char *mark = strstr(id, CAPABILITY_MARK);
+        if (mark != NULL && (mark == id || mark[-1] == '/') &&
+            strcmp(json_text(row, "state"), "live") == 0 && json_object_get(local, key) == NULL)
+            (void)json_object_set_new(callers, key, json_pack("{s:s}", "name", id));
+    }
+}
+
+/* The cluster does not know which gateway has which of them. */
+static json_t *read_foreign_callers(const struct invocation *invocation, const char *space,
+                                    const json_t *local)
+{
+    json_t *args = json_pack("{s:s}", "namespace", space), *callers = json_object(), *page = NULL;
+    struct invocation briefly = *invocation;
+    struct reading reading = {.invocation = &briefly, .request = {NULL, "capabilities", args}};
+
+    briefly.option[OPTION_timeout] = PATIENCE;
+    briefly.option[OPTION_json] = "";
+    for (bool has_more = true;
+         has_more && reading_next(&reading, &page, &(struct command_error){0}) == APM_OK;) {
+        add_foreign_callers(json_object_get(page, "capabilities"), local, callers);
+        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
+        json_decref(page);
+    }
+    reading_end(&reading, NULL);
+    json_decref(args);
+    return callers;
+}
+
+void caller_votes_warn_of_policy(const struct invocation *invocation, const json_t *policy)
+{
+    struct caller_folder folder;
+
+    if (json_object_get(policy, "voters") == NULL)
+        return;
+    const bool has_folder =
+        caller_folder_find(invocation, &folder, &(struct command_error){0}) == APM_OK;
+    json_t *local = has_folder ? read_callers(&folder, NULL) : NULL;
+    json_t *foreign = read_foreign_callers(invocation, json_text(policy, "namespace"), local);
+    warn(describe_power(policy, local, "one gateway"));
+    warn(describe_power(policy, foreign, "if these callers share a gateway, it"));
+    json_decref(foreign);
+    json_decref(local);
+}
+
+void caller_votes_warn_of_revocation(const struct caller_folder *folder, const char *name)
+{
+    json_t *callers = read_callers(folder, name), *policies = read_policies(folder, callers);
+
+    for (size_t i = 0; i < json_array_size(policies); i++) {
+        const json_t *policy = json_array_get(policies, i);
+        json_t *voters = voters_among(policy, callers);
+        const char *seat = json_text(json_array_get(voters, 0), "capability");
+        if (seat[0] != 0)
+            (void)fprintf(stderr,
+                          "apm2: warning: the votes of %s in the policy %s go on counting, also "
+                          "those cast through a copy of this folder, until you run: apm2 "
+                          "capability revoke %s --namespace %s\n",
+                          name, json_text(policy, "policy"), seat, json_text(policy, "namespace"));
+        json_decref(voters);
+    }
+    json_decref(policies);
+    json_decref(callers);
+}
