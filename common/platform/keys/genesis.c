@@ -5,6 +5,7 @@
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/genesis_parse.h"
+#include "common/platform/keys/ssh_agent.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
@@ -34,9 +35,9 @@ void genesis_destroy(struct genesis **genesis)
 enum limit genesis_excess_limit(const struct genesis_parameters *parameters, uint64_t rules)
 {
 #define EXCEEDS(name, fallback, highest, what)                                                     \
-    if (rules < RULES_LIMITS && parameters->name > (fallback))                                     \
+    if (rules < limit_genesis_rules(LIMIT_##name) && parameters->name > (fallback))                \
         return LIMIT_##name;
-    GENESIS_LIMITS(EXCEEDS)
+    RAISABLE_LIMITS(EXCEEDS)
 #undef EXCEEDS
     return LIMITS;
 }
@@ -51,8 +52,11 @@ uint32_t genesis_index_of(const struct genesis *genesis, const struct key *key)
 
 struct bundle_limits genesis_bundle_limits(const struct genesis *genesis)
 {
+    const uint64_t of_bundle = genesis->parameters.bundle_bytes_max;
+    const uint64_t of_block = genesis->parameters.block_bytes_max;
+
     return (struct bundle_limits){
-        .bundle_bytes_max = genesis->parameters.bundle_bytes_max,
+        .bundle_bytes_max = of_bundle < of_block ? of_bundle : of_block,
         .bundle_events_max = genesis->parameters.bundle_events_max,
         .event_bytes_max = genesis->parameters.event_bytes_max,
         .allows_large = genesis->parameters.event_bytes_max == EVENT_BYTES_MAX &&
@@ -162,10 +166,11 @@ enum apm_err genesis_sign(json_t *json, const struct sign_pair *pair,
     if (is_signed_by(json, &pair->public_key, &statement))
         return APM_OK;
     struct sig sig;
-    MUST(crypto_sign_detached(sig.b, NULL, statement.bytes, sizeof(statement.bytes),
-                              pair->secret) == 0);
-    add_signature(json, &pair->public_key, &sig);
-    return APM_OK;
+    const enum apm_err err =
+        sign_pair_sign(pair, span_of(statement.bytes, sizeof(statement.bytes)), &sig, ret_detail);
+    if (err == APM_OK)
+        add_signature(json, &pair->public_key, &sig);
+    return err;
 }
 
 /* ---- files ---- */

@@ -44,6 +44,8 @@
     X(actors_max, ACTORS_HIGHEST, ACTORS_DEFAULT, 16)                                              \
     X(capabilities_max, CAPABILITIES_HIGHEST, CAPABILITIES_DEFAULT, 16)                            \
     X(leases_max, LEASES_HIGHEST, LEASES_DEFAULT, 16)                                              \
+    X(objects_max, OBJECTS_HIGHEST, OBJECTS_DEFAULT, OBJECTS_DEFAULT)                              \
+    X(object_cells_max, OBJECT_CELLS_HIGHEST, OBJECT_CELLS_DEFAULT, OBJECT_CELLS_DEFAULT)          \
     X(reads_open, 1, 1, 0) /* 0: a namespace is read only by who holds a capability in it */
 
 #define GENESIS_PARAMETER_FIELD(name, max, fallback, min) uint64_t name;
@@ -52,7 +54,7 @@ struct genesis_parameters {
 };
 #undef GENESIS_PARAMETER_FIELD
 
-/* Released programs follow the rules before RULES_LIMITS, and refuse a genesis with a limit above
+/* Programs that follow the rules before limit_genesis_rules refuse a genesis with a limit above
  * its default. Returns such a limit, or LIMITS. */
 enum limit genesis_excess_limit(const struct genesis_parameters *parameters, uint64_t rules);
 

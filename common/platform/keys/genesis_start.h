@@ -1,6 +1,6 @@
 /*
  * genesis_start - how a genesis document states the rules and parameters that a cluster starts
- * with. docs/genesis.md describes both forms for users.
+ * with. docs/reference/genesis.md describes both forms for users.
  *
  * The plain form has them in `rules_version` and `parameters`. Clients up to 0.3.0 refuse it if
  * the rules are newer than theirs.

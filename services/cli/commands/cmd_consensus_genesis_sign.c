@@ -1,6 +1,7 @@
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/keys/genesis.h"
 #include "services/cli/dev/genesis_report.h"
+#include "services/cli/line/confirm.h"
 #include "services/cli/line/key_file.h"
 
 static enum apm_err sign(json_t *json, const char *file, struct command_error *error)
@@ -16,7 +17,9 @@ static enum apm_err sign(json_t *json, const char *file, struct command_error *e
     sign_pair_wipe(&pair);
     if (err != APM_OK) {
         (void)command_fail(error, err, "%s: %s", file, detail.text);
-        command_hint(error, "`apm2 consensus genesis verify FILE` shows whose signatures it needs");
+        if (err != APM_ERR_KEY_FILE)
+            command_hint(error,
+                         "`apm2 consensus genesis verify FILE` shows whose signatures it needs");
         return err;
     }
     if (is_known)
@@ -36,6 +39,23 @@ static enum apm_err sign_all(const struct invocation *invocation, json_t *json,
     return err;
 }
 
+/* A signer who names a card does not trust the file's maker, and reads the file before signing. */
+static enum apm_err review(const struct invocation *invocation, const struct genesis *genesis,
+                           struct command_error *error)
+{
+    if (genesis_check_cards(invocation, genesis, error) != APM_OK)
+        return error->err;
+    if (!has_option(invocation, OPTION_card) || has_option(invocation, OPTION_yes) ||
+        say_is_json(invocation) || !confirm_has_person(invocation))
+        return APM_OK;
+    if (genesis_report(invocation, invocation->args[0], error) != APM_OK)
+        return error->err;
+    (void)fflush(stdout);
+    return confirm(invocation,
+                   "your cards are in the file, and your signature vouches for all of the above",
+                   error);
+}
+
 int cmd_consensus_genesis_sign(const struct invocation *invocation)
 {
     const char *path = invocation->args[0];
@@ -47,6 +67,8 @@ int cmd_consensus_genesis_sign(const struct invocation *invocation)
     enum apm_err err = genesis_read_unsigned(path, &json, &genesis, &detail);
     if (err != APM_OK)
         (void)command_fail(&error, err, "%s", detail.text);
+    if (err == APM_OK)
+        err = review(invocation, genesis, &error);
     if (err == APM_OK)
         err = sign_all(invocation, json, &error);
     if (err == APM_OK && json_replace_file(path, json, 0644, &detail) != APM_OK)

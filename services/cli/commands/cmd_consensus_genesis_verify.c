@@ -2,16 +2,19 @@
 #include "common/platform/keys/kernel_schema.h"
 #include "services/cli/dev/genesis_report.h"
 
-/* What a node checks at its start. */
-static enum apm_err check(const char *path, struct command_error *error)
+/* What a node checks at its start, and the cards that the user expects. */
+static enum apm_err check(const struct invocation *invocation, const char *path,
+                          struct command_error *error)
 {
     struct error_detail detail = {""};
     struct genesis *genesis = NULL;
     enum apm_err err = genesis_read(path, &genesis, &detail);
     if (err == APM_OK)
         err = kernel_schema_check(genesis, &detail);
+    err = err == APM_OK ? genesis_check_cards(invocation, genesis, error)
+                        : command_fail(error, err, "%s", detail.text);
     genesis_destroy(&genesis);
-    return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
+    return err;
 }
 
 int cmd_consensus_genesis_verify(const struct invocation *invocation)
@@ -22,7 +25,7 @@ int cmd_consensus_genesis_verify(const struct invocation *invocation)
     enum apm_err err = genesis_report(invocation, path, &error);
     if (err != APM_OK)
         return say_error(invocation, &error);
-    err = check(path, &error);
+    err = check(invocation, path, &error);
     if (err == APM_ERR_GENESIS)
         command_hint(&error, "apm2 help consensus genesis sign");
     return err == APM_OK ? 0 : say_error(invocation, &error);

@@ -48,6 +48,7 @@ static enum apm_err read_options(const struct invocation *invocation, struct dev
         .net = net != NULL ? net : "127.0.10",
         .domain = invocation->option[OPTION_domain],
         .n_nodes = (uint32_t)n_nodes,
+        .is_joint = has_option(invocation, OPTION_joint),
     };
     err = genesis_parameters_read(invocation, &up->plan.parameters, error);
     if (err != APM_OK)
@@ -71,10 +72,12 @@ static enum apm_err check_shape(const struct invocation *invocation, const struc
     const struct cluster *cluster = &up->cluster;
     bool other_n = has_option(invocation, OPTION_nodes) && cluster->n != up->plan.n_nodes;
     bool other_net = has_option(invocation, OPTION_net) && strcmp(cluster->net, up->plan.net) != 0;
-    if (!other_n && !other_net)
+    bool other_root = up->plan.is_joint && cluster->actor_key[0] != 0;
+    if (!other_n && !other_net && !other_root)
         return APM_OK;
-    (void)command_fail(error, APM_ERR_USAGE, "%s holds a cluster of %u nodes on %s", up->dir,
-                       cluster->n, cluster->net);
+    (void)command_fail(error, APM_ERR_USAGE, "%s holds a cluster of %u nodes on %s%s", up->dir,
+                       cluster->n, cluster->net,
+                       other_root ? ", which was founded with an operator" : "");
     command_hint(error, "apm2 dev up without options, with --fresh to replace it, or with "
                         "another --dir");
     return APM_ERR_USAGE;
@@ -184,6 +187,9 @@ static void report(const struct invocation *invocation, const struct dev_up *up,
     if (n_gateways > 0)
         (void)printf("gateway and console: http://%s:%u/, and likewise at the other nodes\n",
                      cluster->nodes[0].address, DEV_GATEWAY_PORT);
+    if (n_gateways > 0 && cluster->actor_key[0] == 0)
+        (void)printf("both need a token, which a member makes after the first plan: apm2 gateway "
+                     "add NAME --prefix PREFIX --key PEM\n");
     bool is_plain = strpbrk(cluster->dir, " $&;|<>()*?[]{}#!~`%") == NULL;
     const char *quote = is_plain ? "" : "'"; /* dev_claim lets no directory have one in its name */
     if (!up->is_current)
@@ -210,7 +216,7 @@ int cmd_dev_up(const struct invocation *invocation)
     lock_release(&up.net);
     if (err != APM_OK)
         return say_error(invocation, &error);
-    int code = has_option(invocation, OPTION_gateway)
+    int code = has_option(invocation, OPTION_gateway) && up.cluster.actor_key[0] != 0
                    ? dev_gateway_add_caller(invocation, &up.cluster)
                    : 0;
     if (code == 0)

@@ -73,7 +73,9 @@ static void lay_out(struct cluster *cluster, const struct dev_plan *plan)
     (void)snprintf(cluster->dir, sizeof(cluster->dir), "%s", plan->dir);
     (void)snprintf(cluster->net, sizeof(cluster->net), "%s", plan->net);
     (void)snprintf(cluster->genesis, sizeof(cluster->genesis), "%s/genesis.json", plan->dir);
-    (void)snprintf(cluster->actor_key, sizeof(cluster->actor_key), "%s/operator.pem", plan->dir);
+    if (!plan->is_joint)
+        (void)snprintf(cluster->actor_key, sizeof(cluster->actor_key), "%s/operator.pem",
+                       plan->dir);
     for (uint32_t i = 0; i < plan->n_nodes; i++)
         lay_out_node(cluster, i);
 }
@@ -152,7 +154,7 @@ static enum apm_err make_genesis(const struct cluster *cluster, const struct dev
         .n_cards = cluster->n,
         .n_t0 = T0_KEYS,
         .threshold = T0_THRESHOLD,
-        .actor_key = cluster->actor_key,
+        .actor_key = plan->is_joint ? NULL : cluster->actor_key,
         .output = cluster->genesis,
         .parameters = &plan->parameters,
     };
@@ -162,7 +164,7 @@ static enum apm_err make_genesis(const struct cluster *cluster, const struct dev
     if (err != APM_OK)
         return err;
     err = make_t0(cluster, &paths, &detail);
-    if (err == APM_OK)
+    if (err == APM_OK && !plan->is_joint)
         err = key_new(cluster->actor_key, NULL, NULL, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);

@@ -21,6 +21,7 @@ struct dev_plan {
     const char *net;    /* "127.0.10" */
     const char *domain; /* of the names on the cards; NULL: they have the numbers */
     uint32_t n_nodes;
+    bool is_joint; /* kernel's root is T0's, so there is no operator.pem */
     struct genesis_choices parameters;
 };
 

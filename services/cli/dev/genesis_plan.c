@@ -5,10 +5,13 @@
 #include <stdlib.h>
 
 #include "common/platform/keys/kernel_schema.h"
+#include "common/platform/keys/ssh_agent.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/quantity.h"
+#include "common/pure/event/joint.h"
+#include "common/pure/governance/room.h"
 #include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
 
@@ -35,9 +38,9 @@ static enum apm_err check_limits(const struct genesis_choices *choices, struct c
     if (limit == LIMITS)
         return APM_OK;
 
-    (void)command_fail(error, APM_ERR_USAGE,
-                       "--parameter: below rules_version=%u, %s can be at most %u", RULES_LIMITS,
-                       limit_info(limit)->name, limit_info(limit)->fallback);
+    (void)command_fail(
+        error, APM_ERR_USAGE, "--parameter: below rules_version=%u, %s can be at most %u",
+        limit_genesis_rules(limit), limit_info(limit)->name, limit_info(limit)->fallback);
     command_hint(error,
                  "leave it out; once version %u is in force, raise it with `apm2 governance "
                  "set-parameter`",
@@ -68,6 +71,15 @@ static enum apm_err set_parameter(struct genesis_choices *parameters, const char
     return APM_OK;
 }
 
+static void make_room(struct genesis_parameters *parameters, uint32_t room_mib)
+{
+#define RAISE(name, fallback, highest, what)                                                       \
+    if (parameters->name < room_limit(room_mib, LIMIT_##name))                                     \
+        parameters->name = room_limit(room_mib, LIMIT_##name);
+    RAISABLE_LIMITS(RAISE)
+#undef RAISE
+}
+
 enum apm_err genesis_parameters_read(const struct invocation *invocation,
                                      struct genesis_choices *ret_parameters,
                                      struct command_error *ret_error)
@@ -77,10 +89,19 @@ enum apm_err genesis_parameters_read(const struct invocation *invocation,
         {GENESIS_PARAMETERS(DEFAULT)}, GENESIS_RULES_VERSION, false};
 #undef DEFAULT
     enum apm_err err = APM_OK;
+    uint32_t room_mib = 0;
 
-    for (uint32_t i = 0; err == APM_OK && i < invocation->n_repeats; i++)
+    for (uint32_t i = 0; err == APM_OK && i < invocation->n_repeats; i++) {
+        const char *text = invocation->repeats[i].value;
         if (invocation->repeats[i].option == OPTION_parameter)
-            err = set_parameter(&parameters, invocation->repeats[i].value, ret_error);
+            err = parse_names_room(text) ? parse_room(text, &room_mib, ret_error)
+                                         : set_parameter(&parameters, text, ret_error);
+    }
+    if (err == APM_OK && room_mib != 0 && parameters.rules_version < RULES_ROOM)
+        return command_fail(
+            ret_error, APM_ERR_USAGE,
+            "--parameter: room needs version %u of the rules; leave out rules_version", RULES_ROOM);
+    make_room(&parameters.parameters, room_mib);
     if (err == APM_OK)
         err = check_limits(&parameters, ret_error);
     if (err == APM_OK)
@@ -116,11 +137,6 @@ static void add_operator(struct genesis *plan, const struct key *key)
 }
 
 /* A key that was given by its public half has no secret. */
-static bool can_sign(const struct sign_pair *pair)
-{
-    return !sodium_is_zero(pair->secret, sizeof(pair->secret));
-}
-
 static enum apm_err fill(struct genesis *plan, const struct genesis_files *files,
                          struct sign_pair t0[GENESIS_T0_MAX], struct error_detail *detail)
 {
@@ -139,15 +155,21 @@ static enum apm_err fill(struct genesis *plan, const struct genesis_files *files
     }
     plan->n_validators = files->n_cards;
     for (uint32_t i = 0; i < files->n_t0; i++) {
-        enum apm_err err = key_file_read_any(files->t0_keys[i], &t0[i], detail);
+        enum apm_err err = key_file_read_any_t0(files->t0_keys[i], &t0[i], detail);
         if (err != APM_OK)
             return err;
         plan->t0[i] = t0[i].public_key;
     }
     plan->n_t0 = files->n_t0;
 
-    struct sign_pair actor;
-    enum apm_err err = key_file_read_any(files->actor_key, &actor, detail);
+    struct sign_pair actor = {.public_key = joint_root_key};
+    const bool is_joint = files->actor_key == NULL || key_file_means_t0(files->actor_key);
+    if (is_joint && plan->rules_version < RULES_JOINT)
+        return explain(detail, APM_ERR_USAGE,
+                       "a joint namespace needs version %u of the rules; leave out "
+                       "--parameter rules_version",
+                       RULES_JOINT);
+    enum apm_err err = is_joint ? APM_OK : key_file_read_any(files->actor_key, &actor, detail);
     if (err != APM_OK)
         return err;
     add_operator(plan, &actor.public_key);
@@ -162,7 +184,7 @@ static enum apm_err sign_and_write(const struct genesis *plan, const struct gene
     json_t *json = NULL;
     enum apm_err err = genesis_create(plan, &json, detail);
     for (uint32_t i = 0; err == APM_OK && i < files->n_t0; i++) {
-        if (can_sign(&t0[i]))
+        if (sign_pair_has_secret(&t0[i]))
             err = genesis_sign(json, &t0[i], detail);
     }
     if (err == APM_OK)

@@ -21,8 +21,7 @@ struct genesis_files {
     const char *t0_keys[GENESIS_T0_MAX]; /* PEM files, or public keys in hex */
     uint32_t n_t0;
     uint32_t threshold;
-    const char
-        *actor_key; /* PEM file or public key: gets the root capability in namespace kernel */
+    const char *actor_key; /* PEM file or public key of kernel's root; "t0" or NULL: it is joint */
     const char *output;
     const struct genesis_choices *parameters; /* NULL: the defaults */
 };

@@ -1,8 +1,10 @@
 #include "services/cli/dev/genesis_report.h"
 
+#include "common/platform/governance/change.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/genesis.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/event/joint.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -25,6 +27,23 @@ static json_t *parameters_json(const struct genesis *genesis)
     return json;
 }
 
+static void add_keys(const struct genesis *genesis, json_t *json)
+{
+    json_t *cards = json_array(), *roots = json_array();
+
+    for (uint32_t i = 0; i < genesis->n_validators; i++)
+        (void)json_array_append_new(cards, card_to_json(&genesis->cards[i]));
+    for (uint32_t i = 0; i < genesis->n_actors; i++) {
+        const struct genesis_actor *actor = &genesis->actors[i];
+        (void)json_array_append_new(roots,
+                                    json_pack("{s:s, s:o, s:b}", "namespace", actor->space, "key",
+                                              json_of_hex(actor->key.b, sizeof(actor->key.b)),
+                                              "joint", key_eq(&actor->key, &joint_root_key)));
+    }
+    (void)json_object_set_new(json, "cards", cards);
+    (void)json_object_set_new(json, "roots", roots);
+}
+
 static void print_json(const struct report *report)
 {
     const struct genesis *genesis = report->genesis;
@@ -41,6 +60,7 @@ static void print_json(const struct report *report)
                   (json_int_t)genesis->n_validators, "threshold", (json_int_t)genesis->t0_threshold,
                   "signatures_missing", (json_int_t)report->missing, "t0", t0);
     (void)json_object_set_new(json, "parameters", parameters_json(genesis));
+    add_keys(genesis, json);
     output_json(json);
     json_decref(json);
 }
@@ -48,22 +68,70 @@ static void print_json(const struct report *report)
 static void print_people(const struct report *report)
 {
     const struct genesis *genesis = report->genesis;
+    char key[65];
 
     for (uint32_t i = 0; i < genesis->n_validators; i++) {
         const struct card *card = &genesis->cards[i];
         print_field("validator", "%s at %s", card->id, card->address);
+        hex_encode(card->key.b, sizeof(struct key), key);
+        print_field("", "key %s", key);
     }
     for (uint32_t i = 0; i < genesis->n_actors; i++) {
-        char key[65];
-        hex_encode(genesis->actors[i].key.b, sizeof(struct key), key);
+        const struct genesis_actor *actor = &genesis->actors[i];
+        change_owner_text(&actor->key, key);
         print_field("operator", "%s", key);
+        print_field("", "has %.*s in %s, and %s", (int)actor->allowed.size, actor->allowed.text,
+                    actor->space,
+                    key_eq(&actor->key, &joint_root_key) ? "acts only with the T0 keys' approval"
+                                                         : "can act alone there");
     }
     for (uint32_t i = 0; i < genesis->n_t0; i++) {
-        char key[65];
         hex_encode(genesis->t0[i].b, sizeof(struct key), key);
         print_field("T0 key", "%s %s", key,
                     genesis_is_signed_by(report->json, &genesis->t0[i]) ? "signed" : "-");
     }
+}
+
+static void print_parameter(const char *name, unsigned long long value, unsigned long long fallback)
+{
+    if (value == fallback)
+        print_field("parameter", "%s=%llu", name, value);
+    else
+        print_field("parameter", "%s=%llu (the default is %llu)", name, value, fallback);
+}
+
+/* Without CapabilityRevoked, for example, no member could ever be expelled. */
+static void print_missing_types(const struct genesis *genesis)
+{
+    for (enum event_type type = 0; type < EVENT_NONE; type++)
+        if (event_info(type)->status == EVENT_IMPLEMENTED && hash_is_zero(&genesis->digests[type]))
+            print_field("caution", "the file lacks the event type %s, so nobody can ever send it",
+                        event_info(type)->name);
+}
+
+static bool is_joint(const struct genesis *genesis)
+{
+    return genesis->n_actors > 0 && key_eq(&genesis->actors[0].key, &joint_root_key);
+}
+
+static void warn_founders(const struct report *report)
+{
+    const struct genesis *genesis = report->genesis;
+    uint32_t n_unsigned = 0;
+
+    (void)fflush(stdout);
+    if (genesis->t0_threshold == 1 || genesis->t0_threshold == genesis->n_t0)
+        (void)fprintf(stderr, "apm2: warning: %u of %u T0 keys must agree, so one holder can %s\n",
+                      genesis->t0_threshold, genesis->n_t0,
+                      genesis->t0_threshold == 1 ? "decide for all members"
+                                                 : "block every change, even its own expulsion");
+    for (uint32_t i = 0; i < genesis->n_t0; i++)
+        n_unsigned += !genesis_is_signed_by(report->json, &genesis->t0[i]);
+    if (report->missing == 0 && n_unsigned > 0)
+        (void)fprintf(stderr,
+                      "apm2: warning: %u of the T0 keys did not sign, so a founder's keys may have "
+                      "been swapped; start only when all have signed\n",
+                      n_unsigned);
 }
 
 static void print_text(const struct report *report)
@@ -74,15 +142,55 @@ static void print_text(const struct report *report)
     print_field("name", "%s", genesis->name);
     print_field("chain id", "%s", hash_to_text(&genesis->chain).text);
     print_field("rules", "%llu", (unsigned long long)genesis->rules_version);
+#define PRINT(name, max, fallback, min) print_parameter(#name, genesis->parameters.name, fallback);
+    GENESIS_PARAMETERS(PRINT)
+#undef PRINT
+    print_missing_types(genesis);
     print_people(report);
+    print_field("threshold", "%u of %u T0 keys", genesis->t0_threshold, genesis->n_t0);
     if (report->missing == 0) {
         print_field("signatures", "complete: %u were needed", genesis->t0_threshold);
         return;
     }
     print_field("signatures", "%u of %u are missing", report->missing, genesis->t0_threshold);
     (void)printf("next: take the file to the holder of another T0 key, and type there\n"
-                 "    apm2 consensus genesis sign %s --t0-key PEM\n",
-                 report->path);
+                 "    apm2 consensus genesis sign %s --t0-key PEM%s\n",
+                 report->path, is_joint(genesis) ? " --card FILE  # one for each founder" : "");
+}
+
+static enum apm_err check_card(const struct genesis *genesis, const char *path,
+                               struct command_error *error)
+{
+    struct error_detail detail = {""};
+    uint8_t own[CARD_BYTES_MAX], listed[CARD_BYTES_MAX];
+    struct card card;
+    const enum apm_err err = card_read(path, &card, &detail);
+    const char *flaw = "no card";
+
+    if (err != APM_OK)
+        return command_fail(error, err, "--card: %s", detail.text);
+    for (uint32_t i = 0; i < genesis->n_validators; i++) {
+        if (span_eq(span_of(own, card_to_record(&card, own)),
+                    span_of(listed, card_to_record(&genesis->cards[i], listed))))
+            return APM_OK;
+        if (strcmp(genesis->cards[i].id, card.id) == 0)
+            flaw = "another card";
+    }
+    (void)command_fail(error, APM_ERR_REJECTED,
+                       "%s: the genesis file has %s for the validator %s, so do not use it", path,
+                       flaw, card.id);
+    command_hint(error, "tell the other signers, and have the file made again with this card");
+    return APM_ERR_REJECTED;
+}
+
+enum apm_err genesis_check_cards(const struct invocation *invocation, const struct genesis *genesis,
+                                 struct command_error *ret_error)
+{
+    for (uint32_t i = 0; i < invocation->n_repeats; i++)
+        if (invocation->repeats[i].option == OPTION_card &&
+            check_card(genesis, invocation->repeats[i].value, ret_error) != APM_OK)
+            return ret_error->err;
+    return APM_OK;
 }
 
 enum apm_err genesis_report(const struct invocation *invocation, const char *path,
@@ -100,6 +208,8 @@ enum apm_err genesis_report(const struct invocation *invocation, const char *pat
         print_json(&report);
     else
         print_text(&report);
+    if (is_joint(genesis) && !say_is_json(invocation))
+        warn_founders(&report);
     genesis_destroy(&genesis);
     json_decref(json);
     return APM_OK;

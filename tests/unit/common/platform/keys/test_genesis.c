@@ -424,6 +424,13 @@ START_TEST(the_compatible_form_starts_as_planned)
 }
 END_TEST
 
+START_TEST(a_bundle_has_to_fit_a_block)
+{
+    plan->parameters.block_bytes_max = 8192;
+    ck_assert_uint_eq(genesis_bundle_limits(plan).bundle_bytes_max, 8192);
+}
+END_TEST
+
 /* Signs the document and releases it. A node has to refuse it with these words. */
 static bool is_read_by_clients_only(json_t *json, const char *says)
 {
@@ -507,6 +514,7 @@ START_TEST(clients_read_the_plain_form_of_newer_rules)
 END_TEST
 
 UNIT_MAIN("genesis", fixture, cleanup, {
+    tcase_add_test(tc, a_bundle_has_to_fit_a_block);
     tcase_add_test(tc, signatures_are_collected_one_after_the_other);
     tcase_add_test(tc, what_was_planned_is_read);
     tcase_add_test(tc, the_chain_id_covers_all_but_the_signatures);
