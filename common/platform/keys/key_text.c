@@ -4,6 +4,7 @@
 #include <openssl/x509.h>
 #include <sodium.h>
 
+#include "common/pure/base/ssh_key.h"
 #include "common/pure/base/text.h"
 
 #define DER_BYTES_MAX 8192u
@@ -19,10 +20,17 @@ bool key_text_has_secret(struct span text)
     return pem_count(text, PEM_PRIVATE) + pem_count(text, PEM_ENCRYPTED) > 0;
 }
 
+bool key_text_is_ssh(struct span text)
+{
+    return !key_text_has_secret(text) && pem_count(text, PEM_PUBLIC) == 0 && ssh_key_is_in(text);
+}
+
 bool key_text_read_public(struct span text, struct key *ret_key)
 {
     uint8_t der[PUBLIC_DER_BYTES];
 
+    if (key_text_is_ssh(text))
+        return ssh_key_read(text, ret_key) == SSH_KEY_OK;
     if (pem_count(text, PEM_PUBLIC) != 1 ||
         pem_decode(text, PEM_PUBLIC, der, sizeof(der)) != sizeof(der) ||
         memcmp(der, public_prefix, sizeof(public_prefix)) != 0)
@@ -71,14 +79,24 @@ static bool is_hex_key(struct span text)
     return is_hex;
 }
 
+static const char *ssh_flaw(struct span text)
+{
+    struct key key;
+    const enum ssh_key_verdict verdict = ssh_key_read(text, &key);
+
+    if (verdict != SSH_KEY_OK)
+        return ssh_key_flaw(verdict);
+    return "is an OpenSSH public key, but only the apm2 command signs through ssh-agent" MAKE_ONE;
+}
+
 static const char *other_format(struct span text)
 {
     static const struct {
         const char *sign, *flaw;
     } formats[] = {
-        {"BEGIN OPENSSH PRIVATE KEY", "is an OpenSSH key, not PKCS#8 PEM" MAKE_ONE},
-        {"ssh-ed25519 ", "is an OpenSSH key, not PEM" MAKE_ONE},
-        {"ssh-rsa ", "is an OpenSSH key, not PEM" MAKE_ONE},
+        {"BEGIN OPENSSH PRIVATE KEY", "is an OpenSSH private key; add it to ssh-agent with "
+                                      "`ssh-add FILE`, and give the apm2 command its .pub file"},
+        {"BEGIN SSH2 PUBLIC KEY", "is in the SSH2 format; convert it with: ssh-keygen -i -f FILE"},
         {"BEGIN RSA ", "is an RSA key" MAKE_ONE},
         {"BEGIN EC ", "is an ECDSA key" MAKE_ONE},
         {"BEGIN PGP ", "is a PGP key" MAKE_ONE},
@@ -94,6 +112,8 @@ static const char *other_format(struct span text)
     if (is_hex_key(text))
         return "holds hex digits, not PEM; where a public key is enough, type its digits in place "
                "of the file's name";
+    if (text.size > 12 && memcmp(text.data, "LS0tLS1CRUdJ", 12) == 0)
+        return "is a PEM file in base64; decode it with: base64 -d";
     if (text.data[0] == '{')
         return "is JSON, not a key; name the key's PEM file";
     if (text.size > 2 && text.data[0] == 0x30 && (text.data[2] == 0x02 || text.data[1] == 0x2a))
@@ -109,6 +129,8 @@ const char *key_text_flaw(struct span text)
 
     if (text.size == 0)
         return "is empty; restore the key from a backup";
+    if (key_text_is_ssh(text))
+        return ssh_flaw(text);
     if (n_private > 1 || (n_private == 0 && n_public > 1))
         return "holds several keys; put each into a file of its own";
     if (n_private == 1)

@@ -4,11 +4,13 @@
 #include <sodium.h>
 
 #include "common/platform/keys/encrypted_key.h"
+#include "common/platform/keys/key_content.h"
 #include "common/platform/keys/key_text.h"
 #include "common/platform/keys/private_file.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
 #include "common/pure/base/must.h"
+#include "common/platform/keys/consent.h"
 
 /* Both derive the public half. */
 static void sign_pair_of_seed(const uint8_t seed[32], struct sign_pair *ret_pair)
@@ -88,15 +90,8 @@ enum apm_err keyfile_write_curve(const char *path, const struct curve_pair *pair
     return write_pem(path, &key, passphrase, ret_detail);
 }
 
-/* A key file in memory, which its owner wipes. */
-struct content {
-    struct private_file file;
-    struct private_text room;
-    struct span text;
-};
-
 static enum apm_err content_read(const char *path, enum private_file_guard guard,
-                                 struct content *content, struct error_detail *ret_detail)
+                                 struct key_content *content, struct error_detail *ret_detail)
 {
     enum apm_err err = private_file_read(path, guard, &content->file, ret_detail);
 
@@ -104,9 +99,34 @@ static enum apm_err content_read(const char *path, enum private_file_guard guard
     return err;
 }
 
-static enum apm_err refuse(const char *path, const struct content *content,
+enum apm_err key_content_read(const char *path, enum private_file_guard guard,
+                              struct key_content *ret_content, struct error_detail *ret_detail)
+{
+    const enum apm_err err = content_read(path, guard, ret_content, ret_detail);
+
+    /* Advice to change the mode or owner would not help with a file that holds no private key. */
+    if (err == APM_ERR_KEY_FILE &&
+        content_read(path, PRIVATE_FILE_GUARDED, ret_content, NULL) == APM_OK &&
+        !key_text_has_secret(ret_content->text))
+        return APM_OK;
+    return err;
+}
+
+enum keyfile_protection key_content_protection(const struct key_content *content)
+{
+    if (!key_text_has_secret(content->text))
+        return KEYFILE_UNKNOWN;
+    return encrypted_key_is(content->text) ? KEYFILE_ENCRYPTED : KEYFILE_PLAIN;
+}
+
+static enum apm_err refuse(const char *path, const struct key_content *content,
                            struct error_detail *ret_detail)
 {
+    if (content->file.size == 0 && private_file_descriptor(path) >= 0)
+        return explain(ret_detail, APM_ERR_KEY_FILE,
+                       "%s: is empty; check the command that prints the key, and that nothing else "
+                       "has read the pipe",
+                       path);
     if (content->file.size == PRIVATE_FILE_BYTES_MAX)
         return explain(ret_detail, APM_ERR_KEY_FILE,
                        "%s: too large for a key file: no usable key is in its first %u bytes", path,
@@ -116,12 +136,11 @@ static enum apm_err refuse(const char *path, const struct content *content,
 
 enum keyfile_protection keyfile_protection_of(const char *path)
 {
-    struct content content;
+    struct key_content content;
     enum keyfile_protection protection = KEYFILE_UNKNOWN;
 
-    if (content_read(path, PRIVATE_FILE_GUARDED, &content, NULL) == APM_OK &&
-        key_text_has_secret(content.text))
-        protection = encrypted_key_is(content.text) ? KEYFILE_ENCRYPTED : KEYFILE_PLAIN;
+    if (content_read(path, PRIVATE_FILE_GUARDED, &content, NULL) == APM_OK)
+        protection = key_content_protection(&content);
     sodium_memzero(&content, sizeof(content));
     return protection;
 }
@@ -147,7 +166,7 @@ static enum apm_err replace_encrypted(const char *path, const struct pkcs8_key *
 enum apm_err keyfile_encrypt(const char *path, const struct passphrase *passphrase,
                              struct error_detail *ret_detail)
 {
-    struct content content;
+    struct key_content content;
     struct pkcs8_key key;
     enum apm_err err = content_read(path, PRIVATE_FILE_CHECKED, &content, ret_detail);
 
@@ -221,44 +240,45 @@ static enum apm_err decrypt(const char *path, struct span text, const struct pas
     return APM_ERR_KEY_FILE;
 }
 
-static enum apm_err decode(const char *path, const struct content *content,
-                           const struct passphrase *passphrase, struct pkcs8_key *ret_key,
+/* The caller sets the kind of key that it expects. */
+static enum apm_err decode(const char *path, const struct key_content *content,
+                           const struct passphrase *passphrase, struct pkcs8_key *key,
                            struct error_detail *ret_detail)
 {
-    if (encrypted_key_is(content->text))
-        return decrypt(path, content->text, passphrase, ret_key, ret_detail);
-    return pkcs8_decode(content->text, ret_key) ? APM_OK : refuse(path, content, ret_detail);
-}
-
-static enum apm_err read_secret(const char *path, const struct passphrase *passphrase,
-                                struct pkcs8_key *key, struct error_detail *ret_detail)
-{
     const enum pkcs8_kind want = key->kind;
-    struct content content;
-    enum apm_err err = content_read(path, PRIVATE_FILE_CHECKED, &content, ret_detail);
+    enum apm_err err = APM_OK;
 
-    /* Advice to change the mode or owner would not help with a file that holds no private key. */
-    if (err == APM_OK)
-        err = decode(path, &content, passphrase, key, ret_detail);
-    else if (err == APM_ERR_KEY_FILE &&
-             content_read(path, PRIVATE_FILE_GUARDED, &content, NULL) == APM_OK &&
-             !key_text_has_secret(content.text))
-        err = refuse(path, &content, ret_detail);
-    sodium_memzero(&content, sizeof(content));
+    if (encrypted_key_is(content->text))
+        err = decrypt(path, content->text, passphrase, key, ret_detail);
+    else if (!pkcs8_decode(content->text, key))
+        err = refuse(path, content, ret_detail);
     if (err == APM_OK && key->kind != want)
         err = explain(ret_detail, APM_ERR_KEY_FILE, "%s: holds an %s key where an %s key belongs",
                       path, pkcs8_kind_name(key->kind), pkcs8_kind_name(want));
     return err;
 }
 
-enum apm_err keyfile_open_sign(const char *path, const struct passphrase *passphrase,
-                               struct sign_pair *ret_pair, struct error_detail *ret_detail)
+enum apm_err key_content_open(const char *name, const struct key_content *content,
+                              const struct passphrase *passphrase, struct sign_pair *ret_pair,
+                              struct error_detail *ret_detail)
 {
     struct pkcs8_key key = {.kind = PKCS8_ED25519};
-    enum apm_err err = read_secret(path, passphrase, &key, ret_detail);
+    enum apm_err err = decode(name, content, passphrase, &key, ret_detail);
     if (err == APM_OK)
         sign_pair_of_seed(key.secret, ret_pair);
     sodium_memzero(&key, sizeof(key));
+    return err;
+}
+
+enum apm_err keyfile_open_sign(const char *path, const struct passphrase *passphrase,
+                               struct sign_pair *ret_pair, struct error_detail *ret_detail)
+{
+    struct key_content content;
+    enum apm_err err = key_content_read(path, PRIVATE_FILE_CHECKED, &content, ret_detail);
+
+    if (err == APM_OK)
+        err = key_content_open(path, &content, passphrase, ret_pair, ret_detail);
+    sodium_memzero(&content, sizeof(content));
     return err;
 }
 
@@ -268,19 +288,23 @@ enum apm_err keyfile_read_sign(const char *path, struct sign_pair *ret_pair,
     return keyfile_open_sign(path, NULL, ret_pair, ret_detail);
 }
 
-enum apm_err keyfile_read_public(const char *path, struct key *ret_key, bool *ret_is_private,
-                                 struct error_detail *ret_detail)
+enum apm_err key_content_public(const char *name, const struct key_content *content,
+                                struct key *ret_key, struct consent *ret_consent,
+                                struct error_detail *ret_detail)
 {
-    struct content content;
-    enum apm_err err = content_read(path, PRIVATE_FILE_UNCHECKED, &content, ret_detail);
-    bool is_private = key_text_has_secret(content.text);
-
-    if (err == APM_OK && !is_private && !key_text_read_public(content.text, ret_key))
-        err = refuse(path, &content, ret_detail);
-    sodium_memzero(&content, sizeof(content));
-    if (err == APM_OK)
-        *ret_is_private = is_private;
-    return err;
+    /* The part of a list that was not read may hold another key. */
+    if (content->file.size == PRIVATE_FILE_BYTES_MAX && key_text_is_ssh(content->text))
+        return explain(
+            ret_detail, APM_ERR_KEY_FILE,
+            "%s: too large for a list of keys; give only the line of the key that is meant", name);
+    if (!key_text_has_secret(content->text) && !key_text_read_public(content->text, ret_key))
+        return refuse(name, content, ret_detail);
+    if (ret_consent != NULL && !consent_read(content->text, ret_consent))
+        return explain(ret_detail, APM_ERR_BAD_INPUT,
+                       "%s: the consent is cut off or damaged; the key's owner prints it again "
+                       "with: apm2 key public FILE --member NAME",
+                       name);
+    return APM_OK;
 }
 
 enum apm_err keyfile_read_curve(const char *path, struct curve_pair *ret_pair,
@@ -293,7 +317,12 @@ enum apm_err keyfile_open_curve(const char *path, const struct passphrase *passp
                                 struct curve_pair *ret_pair, struct error_detail *ret_detail)
 {
     struct pkcs8_key key = {.kind = PKCS8_X25519};
-    enum apm_err err = read_secret(path, passphrase, &key, ret_detail);
+    struct key_content content;
+    enum apm_err err = key_content_read(path, PRIVATE_FILE_CHECKED, &content, ret_detail);
+
+    if (err == APM_OK)
+        err = decode(path, &content, passphrase, &key, ret_detail);
+    sodium_memzero(&content, sizeof(content));
     if (err == APM_OK)
         curve_pair_of_secret(key.secret, ret_pair);
     sodium_memzero(&key, sizeof(key));

@@ -23,7 +23,8 @@ static inline bool curve_key_eq(const struct curve_key *a, const struct curve_ke
     return memcmp(a->b, b->b, sizeof(a->b)) == 0;
 }
 
-/* Signs. `secret` is libsodium's 64 bytes: seed, then public key. */
+/* Signs. `secret` is libsodium's 64 bytes: seed, then public key. It is zero if only the public key
+ * is known (ssh_agent.h). */
 struct sign_pair {
     uint8_t secret[64];
     struct key public_key;
@@ -54,11 +55,6 @@ WARN_UNUSED enum apm_err keyfile_read_sign(const char *path, struct sign_pair *r
                                            struct error_detail *ret_detail);
 WARN_UNUSED enum apm_err keyfile_read_curve(const char *path, struct curve_pair *ret_pair,
                                             struct error_detail *ret_detail);
-
-/* A public-key PEM, of any mode and owner. If the file holds a private key instead, this only sets
- * *ret_is_private, and the caller opens the file as above. */
-WARN_UNUSED enum apm_err keyfile_read_public(const char *path, struct key *ret_key,
-                                             bool *ret_is_private, struct error_detail *ret_detail);
 
 /* The two readers above, with a passphrase that somebody typed. NULL: the program's own. */
 WARN_UNUSED enum apm_err keyfile_open_sign(const char *path, const struct passphrase *passphrase,

@@ -34,6 +34,15 @@ uint32_t pem_count(struct span text, const char *label)
     return n;
 }
 
+struct span pem_skip(struct span text, const char *label)
+{
+    struct span before;
+
+    return cut(&text, "BEGIN", label, &before) && cut(&text, "END", label, &before)
+               ? text
+               : span_of("", 0);
+}
+
 /* How many bytes at the beginning of the text are layout; 0: none. */
 static size_t layout_size(struct span text)
 {

@@ -21,6 +21,9 @@ uint32_t pem_count(struct span text, const char *label);
  * it has no end, it is not base64, or it does not fit. */
 size_t pem_decode(struct span text, const char *label, uint8_t *out, size_t capacity);
 
+/* The text behind the first block with this label; empty if that has no end. */
+struct span pem_skip(struct span text, const char *label);
+
 /* For at most 48 bytes, which make one line. Returns the length of the text. */
 #define PEM_SHORT_BYTES_MAX 192u
 size_t pem_encode(struct span bytes, const char *label, char out[PEM_SHORT_BYTES_MAX]);

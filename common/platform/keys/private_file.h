@@ -24,6 +24,9 @@ struct private_text {
 
 enum private_file_guard {
     PRIVATE_FILE_CHECKED,
+    /* For an actor's key. It may also be an inherited pipe, or a mounted secret: a file of root
+     * that its group can read, or that anybody can read on a read-only mount. */
+    PRIVATE_FILE_PROVIDED,
     PRIVATE_FILE_GUARDED, /* the service manager keeps others away, by means the mode can't show */
     PRIVATE_FILE_UNCHECKED, /* to look for a public key: any mode and owner, and a pipe as well */
 };
@@ -34,6 +37,9 @@ WARN_UNUSED enum apm_err private_file_read(const char *path, enum private_file_g
                                            struct private_file *ret_file,
                                            struct error_detail *ret_detail);
 void private_file_wipe(struct private_file *file);
+
+/* The descriptor that a path such as /dev/stdin or /dev/fd/63 names, or -1. */
+int private_file_descriptor(const char *path);
 
 /* The content as UTF-8, borrowed from `room`; the bytes as they are if they are not text. */
 struct span private_file_text(const struct private_file *file, struct private_text *room);

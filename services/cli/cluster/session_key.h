@@ -4,10 +4,11 @@
 #ifndef APM2_CLI_SESSION_KEY_H
 #define APM2_CLI_SESSION_KEY_H
 
+#include "services/cli/cluster/cluster.h"
 #include "services/libapm2/apm2.h"
 
-/* As apm2_key_read. */
-bool session_key_read(const char *path, struct apm2_key **ret_key,
+/* Reads the key that the cluster's `actor_key` names, from any source of line/key_source.h. */
+bool session_key_read(const struct cluster *cluster, struct apm2_key **ret_key,
                       struct apm2_error_detail *ret_detail);
 
 #endif

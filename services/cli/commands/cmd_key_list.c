@@ -7,5 +7,6 @@ int cmd_key_list(const struct invocation *invocation)
 {
     return list_objects(invocation, &(struct object_list){.verb = "actors",
                                                           .columns = columns,
+                                                          .named = "key",
                                                           .n_columns = N_ELEMENTS(columns)});
 }

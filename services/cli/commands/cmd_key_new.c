@@ -1,8 +1,25 @@
 #include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "common/platform/keys/key_text.h"
 #include "common/platform/keys/keygen.h"
+#include "common/platform/os/file.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/line/key_file.h"
+
+static enum apm_err write_public(const char *path, const struct key *key,
+                                 struct error_detail *detail)
+{
+    char pem[PEM_SHORT_BYTES_MAX];
+    const enum apm_err err = file_create(path, span_of(pem, key_text_write_public(key, pem)));
+
+    if (err != APM_OK)
+        return explain(detail, err, "--public %s: %s; no key was made", path,
+                       err == APM_ERR_BAD_INPUT ? "the file exists" : file_write_err_text(err));
+    (void)chmod(path, 0644);
+    return APM_OK;
+}
 
 int cmd_key_new(const struct invocation *invocation)
 {
@@ -18,6 +35,11 @@ int cmd_key_new(const struct invocation *invocation)
         return say_error(invocation, &error);
     err = key_new(output, passphrase, &public_key, &detail);
     passphrase_wipe(&room);
+    if (err == APM_OK && has_option(invocation, OPTION_public)) {
+        err = write_public(invocation->option[OPTION_public], &public_key, &detail);
+        if (err != APM_OK)
+            (void)unlink(output);
+    }
     if (err != APM_OK) {
         (void)command_fail(&error, err, "%s", detail.text);
         return say_error(invocation, &error);

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/platform/keys/ssh_agent.h"
 #include "common/pure/event/rotation.h"
+#include "services/cli/approval/policy_warning.h"
 #include "services/cli/line/successor_key.h"
 #include "services/cli/submit/actor_key.h"
 #include "services/cli/submit/submit_session.h"
@@ -14,7 +16,7 @@ struct change {
     const char *signer; /* the PEM file that signs the event */
     bool is_own;        /* the signer's own key is replaced */
     struct rotation rotation;
-    struct sign_pair new;
+    struct sig possession; /* by the new key */
 };
 
 static enum apm_err read_chain(struct change *change, struct command_error *error)
@@ -45,29 +47,41 @@ static enum apm_err read_old(const struct invocation *invocation, struct change 
                           actor != NULL ? "--actor" : "--key", &change->rotation.old_key, error);
 }
 
+static enum apm_err warn_of_votes(const struct object_writer *writer, const struct change *change,
+                                  struct command_error *error)
+{
+    char old[ACTOR_KEY_TEXT];
+
+    actor_key_text(&change->rotation.old_key, old);
+    return policy_warn_of_rotation(writer, old, change->is_own, error);
+}
+
 /* A file that is there already is the new key of an earlier try. */
 static enum apm_err read_new(const struct invocation *invocation, const char *output,
                              struct change *change, struct command_error *error)
 {
     const char *old = change->is_own ? change->signer : invocation->option[OPTION_actor];
-    enum apm_err err = successor_key_of_actor(invocation, old, output, &change->new, error);
+    struct error_detail detail = {""};
+    uint8_t statement[ROTATION_BYTES];
+    struct sign_pair new;
 
-    change->rotation.new_key = change->new.public_key;
-    return err;
+    if (successor_key_of_actor(invocation, old, output, &new, error) != APM_OK)
+        return error->err;
+    change->rotation.new_key = new.public_key;
+    rotation_statement(&change->rotation, statement);
+    const enum apm_err err =
+        sign_pair_sign(&new, span_of(statement, sizeof(statement)), &change->possession, &detail);
+    sign_pair_wipe(&new);
+    return err == APM_OK ? err : command_fail(error, err, "%s: %s", output, detail.text);
 }
 
 static json_t *payload_of(const struct change *change)
 {
-    uint8_t statement[ROTATION_BYTES];
-    struct sig possession;
-    char new[ACTOR_KEY_TEXT], old[ACTOR_KEY_TEXT], proof[2 * sizeof(possession) + 1];
+    char new[ACTOR_KEY_TEXT], old[ACTOR_KEY_TEXT], proof[2 * sizeof(struct sig) + 1];
 
-    rotation_statement(&change->rotation, statement);
-    (void)crypto_sign_detached(possession.b, NULL, statement, sizeof(statement),
-                               change->new.secret);
     actor_key_text(&change->rotation.new_key, new);
     actor_key_text(&change->rotation.old_key, old);
-    (void)sodium_bin2hex(proof, sizeof(proof), possession.b, sizeof(possession.b));
+    (void)sodium_bin2hex(proof, sizeof(proof), change->possession.b, sizeof(struct sig));
     json_t *payload = json_pack("{s:s, s:s}", "new_key", new, "possession", proof);
     if (!change->is_own)
         (void)json_object_set_new(payload, "old_key", json_string(old));
@@ -98,6 +112,7 @@ int cmd_key_rotate(const struct invocation *invocation)
 {
     struct command_error error = {0};
     struct change change = {0};
+    struct object_writer writer = {.invocation = invocation};
     const char *output = invocation->option[OPTION_output];
     if (output == NULL)
         return say_usage(invocation, "--output FILE.pem is needed: where the new key is, or will "
@@ -110,13 +125,17 @@ int cmd_key_rotate(const struct invocation *invocation)
     if (err == APM_OK)
         err = read_old(invocation, &change, &error);
     if (err == APM_OK)
+        err = object_writer_open(invocation, &writer, &error);
+    if (err == APM_OK)
+        err = warn_of_votes(&writer, &change, &error);
+    if (err == APM_OK)
         err = read_new(invocation, output, &change, &error);
     if (err != APM_OK)
-        return say_error(invocation, &error);
+        return object_writer_close(&writer, &error);
 
     json_t *payload = payload_of(&change);
-    sign_pair_wipe(&change.new);
-    int code = submit_one_event(invocation, "KeyRotated", payload);
+    int code = submit_one_event_in(invocation, &writer.submit, "KeyRotated", payload);
+    (void)object_writer_close(&writer, &error);
     if (code == 0 && adopt(&change, output))
         (void)fprintf(stderr, "the cluster's operator signs with %s from now on\n", output);
     else if (code == 0)

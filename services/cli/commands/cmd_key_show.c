@@ -17,5 +17,6 @@ int cmd_key_show(const struct invocation *invocation)
                                                           .filter_name = "key",
                                                           .filter = text,
                                                           .columns = columns,
+                                                          .named = "key",
                                                           .n_columns = N_ELEMENTS(columns)});
 }

@@ -1,9 +1,11 @@
 #include "services/cli/line/successor_key.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "common/platform/keys/keygen.h"
+#include "services/cli/line/key_source.h"
 
 void successor_key_warn(const struct invocation *invocation, const char *path, const char *role)
 {
@@ -21,8 +23,12 @@ static enum apm_err try_passphrase(const char *path, const struct passphrase *ty
 {
     struct sign_pair sign;
     struct curve_pair curve;
-    enum apm_err err = keyfile_open_sign(path, typed, &sign, ret_detail);
+    struct key_content content;
+    enum apm_err err = key_source_read(path, PRIVATE_FILE_PROVIDED, &content, ret_detail);
 
+    if (err == APM_OK)
+        err = key_content_open(path, &content, typed, &sign, ret_detail);
+    sodium_memzero(&content, sizeof(content));
     if (err != APM_OK && keyfile_open_curve(path, typed, &curve, NULL) == APM_OK)
         err = APM_OK;
     sign_pair_wipe(&sign);
@@ -62,22 +68,24 @@ static enum apm_err have_key(const char *output, const struct passphrase *passph
 {
     enum apm_err err = APM_OK;
 
-    if (access(output, F_OK) != 0)
+    if (access(output, F_OK) != 0 && key_file_protection(output) == KEYFILE_UNKNOWN &&
+        !key_file_is_ssh(output))
         err = key_new(output, passphrase, NULL, ret_detail);
     else if (passphrase != NULL)
         err = keyfile_encrypt(output, passphrase, ret_detail);
     if (err != APM_OK)
         return err;
     return passphrase != NULL ? keyfile_open_sign(output, passphrase, ret_pair, ret_detail)
-                              : key_file_read(output, ret_pair, ret_detail);
+                              : key_file_read_actor(output, ret_pair, ret_detail);
 }
 
 enum apm_err successor_key_of_actor(const struct invocation *invocation, const char *old,
                                     const char *output, struct sign_pair *ret_pair,
                                     struct command_error *ret_error)
 {
-    const enum keyfile_protection before = keyfile_protection_of(old);
-    const enum keyfile_protection found = keyfile_protection_of(output);
+    const enum keyfile_protection before = key_file_protection(old);
+    const enum keyfile_protection found = key_file_protection(output);
+    const bool is_protected = found == KEYFILE_ENCRYPTED || key_file_is_ssh(output);
     const struct passphrase *passphrase = NULL;
     struct error_detail detail = {""};
     struct passphrase room = {""};
@@ -85,10 +93,10 @@ enum apm_err successor_key_of_actor(const struct invocation *invocation, const c
 
     if (has_option(invocation, OPTION_encrypt) && has_option(invocation, OPTION_plain))
         return command_fail(ret_error, APM_ERR_USAGE, "give --encrypt or --plain, not both");
-    if (found != KEYFILE_ENCRYPTED)
+    if (!is_protected)
         err = key_file_choose(invocation, &room, &passphrase, ret_error);
-    bool inherits = before == KEYFILE_ENCRYPTED && found != KEYFILE_ENCRYPTED &&
-                    passphrase == NULL && !has_option(invocation, OPTION_plain);
+    bool inherits = before == KEYFILE_ENCRYPTED && !is_protected && passphrase == NULL &&
+                    !has_option(invocation, OPTION_plain);
     if (err == APM_OK && inherits) {
         err = inherit(old, &room, ret_error);
         passphrase = &room;

@@ -3,23 +3,35 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/line/key_file.h"
 
-enum apm_err actor_key_read(const char *text, const char *label, struct key *ret_key,
-                            struct command_error *ret_error)
+enum apm_err actor_key_read_all(const char *text, const char *label, struct grantee *ret_grantee,
+                                struct command_error *ret_error)
 {
-    struct sign_pair pair;
     struct error_detail detail = {""};
 
-    enum apm_err err = key_file_read_any(text, &pair, &detail);
+    *ret_grantee = (struct grantee){.consent.member = {""}};
+    enum apm_err err =
+        key_file_read_grantee(text, &ret_grantee->pair, &ret_grantee->consent, &detail);
     if (err != APM_OK) {
         (void)command_fail(ret_error, err, "%s%s%s", label != NULL ? label : "",
                            label != NULL ? ": " : "", detail.text);
-        if (!keyfile_is_encrypted(text)) /* else the text says what the passphrase lacks */
-            command_hint(ret_error, "name the PEM file of a public or private key, or type the "
-                                    "public key's 64 hex digits");
-        return err;
+        /* For an encrypted key, the text says what the passphrase lacks. */
+        if (key_file_protection(text) != KEYFILE_ENCRYPTED)
+            command_hint(ret_error,
+                         "name the PEM file of a public or private key, or an ssh-ed25519 public "
+                         "key, or type the public key's 64 hex digits");
     }
-    *ret_key = pair.public_key;
-    sign_pair_wipe(&pair);
+    return err;
+}
+
+enum apm_err actor_key_read(const char *text, const char *label, struct key *ret_key,
+                            struct command_error *ret_error)
+{
+    struct grantee grantee;
+
+    if (actor_key_read_all(text, label, &grantee, ret_error) != APM_OK)
+        return ret_error->err;
+    *ret_key = grantee.pair.public_key;
+    sign_pair_wipe(&grantee.pair);
     return APM_OK;
 }
 

@@ -27,8 +27,10 @@ bool file_version_eq(const struct file_version *a, const struct file_version *b)
 void engine_key_read_again(struct engine_key *key)
 {
     struct apm2_key *found = NULL;
+    struct stat status;
 
-    if (key->path == NULL)
+    /* A pipe has given its key, and reading it again could block. */
+    if (key->path == NULL || stat(key->path, &status) != 0 || !S_ISREG(status.st_mode))
         return;
     const struct file_version stamp = file_version_of(key->path);
     if (file_version_eq(&stamp, &key->stamp) || !apm2_key_read(key->path, &found, NULL))

@@ -1,4 +1,5 @@
 /* keyfile: readable by openssl, unreadable by others, refused when damaged. */
+#include "common/platform/keys/key_content.h"
 #include "tests/support/unit.h"
 
 #include <fcntl.h>
@@ -382,15 +383,16 @@ START_TEST(a_public_key_is_read_whatever_its_mode)
 {
     struct key key;
     uint8_t theirs[32];
-    bool is_private = false;
+    struct key_content content;
     shell(MAKE("ed25519") " >k.pem");
     openssl_public(theirs, "");
-    ck_assert_int_eq(keyfile_read_public(path, &key, &is_private, &detail), APM_OK);
-    ck_assert(is_private);
+    ck_assert_int_eq(key_content_read(path, PRIVATE_FILE_UNCHECKED, &content, &detail), APM_OK);
+    ck_assert_int_eq(key_content_protection(&content), KEYFILE_PLAIN);
     shell("openssl pkey -in k.pem -pubout -text | iconv -t UTF-16 >p; chmod 666 p; mv p k.pem");
-    ck_assert_msg(keyfile_read_public(path, &key, &is_private, &detail) == APM_OK, "%s",
+    ck_assert_int_eq(key_content_read(path, PRIVATE_FILE_CHECKED, &content, &detail), APM_OK);
+    ck_assert_msg(key_content_public(path, &content, &key, NULL, &detail) == APM_OK, "%s",
                   detail.text);
-    ck_assert(!is_private);
+    ck_assert_int_eq(key_content_protection(&content), KEYFILE_UNKNOWN);
     ck_assert_mem_eq(key.b, theirs, sizeof(theirs));
 }
 END_TEST
