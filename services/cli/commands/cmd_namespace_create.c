@@ -2,6 +2,7 @@
 #include "common/platform/os/log.h"
 #include "services/cli/cluster/cluster.h"
 #include "services/cli/governance/decide.h"
+#include "services/cli/governance/new_root.h"
 #include "services/cli/submit/actor_key.h"
 
 /* --grantee, or who signs the event. */
@@ -9,11 +10,10 @@ static enum apm_err read_owner(const struct invocation *invocation, struct key *
                                struct command_error *error)
 {
     const char *text = invocation->option[OPTION_grantee];
-    const char *label = "--grantee";
     struct cluster cluster;
 
     if (text != NULL)
-        return actor_key_read(text, label, ret_owner, error);
+        return new_root_read_grantee(invocation, ret_owner, error);
     enum apm_err err = cluster_open(invocation, &cluster, error);
     if (err != APM_OK)
         return err;

@@ -1,9 +1,11 @@
 #include "services/cli/cluster/reading.h"
+#include "services/cli/output/control_text.h"
 #include "services/cli/output/output_text.h"
 
 static void print_text(const json_t *body)
 {
-    static const char *const headers[] = {"NAMESPACE", "RECORDS", "MADE AT HEIGHT", "CLOCK"};
+    static const char *const headers[] = {"NAMESPACE", "RECORDS", "MADE AT HEIGHT", "CLOCK",
+                                          "CAN ACT ALONE"};
     const json_t *rows = json_object_get(body, "namespaces");
     struct table table;
 
@@ -14,8 +16,8 @@ static void print_text(const json_t *body)
         scalar_text(json_object_get(row, "records"), records);
         scalar_text(json_object_get(row, "made_at"), height);
         const char *made = json_u64(row, "made_at") == 0 ? "genesis" : height;
-        table_add(&table,
-                  (const char *[]){json_text(row, "name"), records, made, json_text(row, "clock")});
+        table_add(&table, (const char *[]){json_text(row, "name"), records, made,
+                                           json_text(row, "clock"), control_text(body, row).text});
     }
     table_print(&table);
 }

@@ -1,3 +1,4 @@
+#include "common/platform/governance/change.h"
 #include "common/platform/os/log.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/new_root.h"
@@ -29,7 +30,7 @@ static enum apm_err show_effect(const struct invocation *invocation,
     const bool releases = has_option(invocation, OPTION_release_leases);
     char owner[ACTOR_KEY_TEXT];
 
-    actor_key_text(&root->owner, owner);
+    change_owner_text(&root->owner, owner);
     if (!say_is_json(invocation))
         (void)fprintf(stderr,
                       "root         %s, held by %s\n"
@@ -58,8 +59,7 @@ int cmd_namespace_replace_root(const struct invocation *invocation)
     uint64_t number = 0;
     bool is_made;
 
-    enum apm_err err =
-        actor_key_read(invocation->option[OPTION_grantee], "--grantee", &key, &error);
+    enum apm_err err = new_root_read_grantee(invocation, &key, &error);
     if (err == APM_OK)
         err = read_number(invocation, name, &number, &error);
     if (err == APM_OK)

@@ -1,0 +1,190 @@
+/* Compares a joint namespace with its file, shows the plan, and makes one proposal of it. */
+#include "common/pure/base/must.h"
+#include "common/pure/event/cost.h"
+#include "services/cli/cluster/known_members.h"
+#include "services/cli/consortium/plan_report.h"
+#include "services/cli/governance/decide.h"
+#include "services/cli/governance/proposal_report.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/output/output_text.h"
+#include "services/cli/submit/actor_key.h"
+
+#define HAND_OVER "apm2 namespace replace-root %s --grantee t0 --keep-delegations"
+
+/* What the bundle's frame and its approval by all T0 keys take at most. */
+#define APPROVAL_ROOM_BYTES (3u * KIB)
+#define APPROVAL_COST 1000u
+#define EVENT_FRAME_BYTES 3u
+
+static struct plan_list list_of(const struct invocation *invocation, enum option option)
+{
+    struct plan_list list = {.n = 0};
+
+    for (uint32_t i = 0; i < invocation->n_repeats; i++)
+        if (invocation->repeats[i].option == option)
+            list.items[list.n++] = invocation->repeats[i].value;
+    return list;
+}
+
+/* Nobody should sign what no validator would take. */
+static enum apm_err check_size(const struct acts *acts, struct bundle_limits limits,
+                               struct command_error *error)
+{
+    uint64_t bytes = APPROVAL_ROOM_BYTES, cost = APPROVAL_COST;
+    struct wire_event record;
+    uint32_t n_fit = 0;
+
+    for (; n_fit < acts->n && n_fit + 1 < limits.bundle_events_max; n_fit++) {
+        const struct span event = acts->events[n_fit];
+        MUST(wire_decode_as(WIRE_event, event, &record) == WIRE_OK);
+        const enum event_type type = event_type_of(record.type);
+        bytes += event.size + EVENT_FRAME_BYTES;
+        cost += cost_of_event(type, event.size) +
+                cost_surcharge(type, record.payload, GENESIS_RULES_VERSION);
+        if (event.size > limits.event_bytes_max || bytes > limits.bundle_bytes_max ||
+            cost > limits.block_cost_max)
+            break;
+    }
+    if (n_fit == acts->n)
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_TOO_LARGE,
+                       "the plan has %u acts, but only the first %u fit into one proposal", acts->n,
+                       n_fit);
+    command_hint(error,
+                 "change the file in several steps, with fewer members, policies or types in each");
+    return APM_ERR_TOO_LARGE;
+}
+
+static enum apm_err make_proposal(const struct plan *plan, const struct genesis *genesis,
+                                  uint64_t ttl_ms, struct proposal **ret_proposal,
+                                  struct command_error *error)
+{
+    const struct snapshot *snapshot = plan->snapshot;
+    struct error_detail detail = {""};
+
+    if (check_size(&plan->acts, genesis_bundle_limits(genesis), error) != APM_OK)
+        return APM_ERR_TOO_LARGE;
+    const struct hash acts = bundle_events_hash(plan->acts.events, plan->acts.n);
+    json_t *event =
+        json_pack("{s:s, s:{s:s, s:I, s:s, s:I}}", "type", "RootActsApproved", "payload", "name",
+                  snapshot->space, "number", (json_int_t)(snapshot->n_root_changes + 1), "acts",
+                  hash_to_text(&acts).text, "expires_at_ms",
+                  (json_int_t)(electors_now_ms(&snapshot->electors) + ttl_ms));
+    const enum apm_err err =
+        proposal_new(event, &genesis->chain, &snapshot->electors, ret_proposal, &detail);
+    if (err != APM_OK)
+        return command_fail(error, err, "%s", detail.text);
+    (*ret_proposal)->acts = acts_copy(&plan->acts);
+    return APM_OK;
+}
+
+static enum apm_err propose(const struct invocation *invocation, const struct plan *plan,
+                            struct proposal **ret_proposal, struct command_error *error)
+{
+    struct known_members *known = NULL;
+    struct cluster cluster;
+    uint64_t ttl_ms = 0;
+    enum apm_err err = decide_read_ttl(invocation, &ttl_ms, error);
+
+    if (err == APM_OK)
+        err = cluster_open(invocation, &cluster, error);
+    if (err == APM_OK)
+        err = known_members_read(&cluster, &known, error);
+    if (err == APM_OK)
+        err = make_proposal(plan, known->genesis, ttl_ms, ret_proposal, error);
+    known_members_destroy(&known);
+    if (err == APM_OK)
+        err = decide_approve_with(invocation, 1, *ret_proposal, error);
+    if (err == APM_OK && has_option(invocation, OPTION_output))
+        err = proposal_save(*ret_proposal, invocation->option[OPTION_output], error);
+    return err;
+}
+
+/* `proposal` is NULL if there is nothing to change. Returns the exit code. */
+static int report(const struct invocation *invocation, const struct plan *plan,
+                  struct proposal *proposal)
+{
+    const char *file = proposal != NULL ? invocation->option[OPTION_output] : NULL;
+
+    if (!say_is_json(invocation))
+        plan_print(plan);
+    if (proposal != NULL && file == NULL && proposal->approvals.n > 0)
+        return decide_go_on(invocation, proposal);
+    if (say_is_json(invocation)) {
+        json_t *json = plan_json(plan);
+        if (file != NULL)
+            (void)json_object_set_new(json, "id",
+                                      json_string(hash_to_text(&proposal->content).text));
+        output_json(json);
+        json_decref(json);
+    } else if (file != NULL) {
+        print_field("proposal", "%s", hash_to_text(&proposal->content).text);
+        proposal_report_next(proposal, file);
+    } else if (!plan->snapshot->is_joint) {
+        (void)printf(
+            "this is a preview, because the namespace still has a root key; next:\n    " HAND_OVER
+            "\n",
+            plan->charter->space);
+    } else if (proposal != NULL) {
+        (void)printf("nothing is proposed yet; next, repeat this with --output FILE\n");
+    }
+    return 0;
+}
+
+static int run(const struct invocation *invocation, struct plan *plan)
+{
+    struct proposal *proposal = NULL;
+
+    if (!plan->snapshot->is_joint &&
+        (has_option(invocation, OPTION_output) || has_option(invocation, OPTION_approve_with))) {
+        (void)command_fail(
+            &plan->error, APM_ERR_REJECTED,
+            "NOT_JOINT: namespace %s has a root key, so a plan for it can only be shown",
+            plan->charter->space);
+        command_hint(&plan->error, HAND_OVER, plan->charter->space);
+        return say_error(invocation, &plan->error);
+    }
+    const bool is_made =
+        plan_make(plan) &&
+        (plan->acts.n == 0 || propose(invocation, plan, &proposal, &plan->error) == APM_OK);
+    const int code =
+        is_made ? report(invocation, plan, proposal) : say_error(invocation, &plan->error);
+    proposal_destroy(&proposal);
+    plan_release(plan);
+    return code;
+}
+
+int cmd_namespace_plan(const struct invocation *invocation)
+{
+    const struct plan_list reinstated = list_of(invocation, OPTION_reinstate);
+    struct plan_options options = {
+        .lost = list_of(invocation, OPTION_lost),
+        .stolen = list_of(invocation, OPTION_stolen),
+        .leases = list_of(invocation, OPTION_end_lease),
+        .capabilities = list_of(invocation, OPTION_end_capability),
+        .types = list_of(invocation, OPTION_retire),
+        .releases_leases = has_option(invocation, OPTION_release_leases),
+        .allows_breaking = has_option(invocation, OPTION_breaking),
+    };
+    struct command_error error = {0};
+    struct charter *charter = NULL;
+    struct snapshot snapshot;
+
+    if (invocation->n_args > 1 && !has_option(invocation, OPTION_approve_with))
+        return say_usage(invocation, "%s: unexpected; one file describes the whole namespace",
+                         invocation->args[1]);
+    for (uint32_t *n = &options.n_reinstated; *n < reinstated.n; ++*n)
+        if (actor_key_read(reinstated.items[*n], "--reinstate", &options.reinstated[*n], &error) !=
+            APM_OK)
+            return say_error(invocation, &error);
+    if (charter_read(invocation->args[0], &charter, &error) != APM_OK)
+        return say_error(invocation, &error);
+    const int code =
+        snapshot_read(invocation, charter->space, SNAPSHOT_ALL, &snapshot, &error) == APM_OK
+            ? run(invocation,
+                  &(struct plan){.charter = charter, .snapshot = &snapshot, .options = &options})
+            : say_error(invocation, &error);
+    snapshot_release(&snapshot);
+    charter_destroy(&charter);
+    return code;
+}

@@ -1,0 +1,321 @@
+#include "services/cli/consortium/charter_export.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/json_show.h"
+#include "common/platform/os/mem.h"
+#include "services/cli/consortium/charter.h"
+
+/* What the file says of a branch. */
+struct listed {
+    const struct held *branch;
+    struct joint_name member;
+    enum grant_kind kind;
+};
+
+struct draft {
+    const struct snapshot *snapshot;
+    struct listed *entries; /* the live branches */
+    size_t n;
+    json_t *members, *policies, *types;
+};
+
+/* The list at this name, which is made if it is missing. */
+static json_t *list_at(json_t *mapping, const char *name)
+{
+    if (json_object_get(mapping, name) == NULL)
+        (void)json_object_set_new(mapping, name, json_array());
+    return json_object_get(mapping, name);
+}
+
+static void add_once(json_t *list, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (text_eq(json_string_value(json_array_get(list, i)), text))
+            return;
+    (void)json_array_append_new(list, json_string(text));
+}
+
+/* ---- members ---- */
+
+static struct joint_name invent_name(const struct draft *draft, const struct held *branch)
+{
+    struct joint_name name = joint_name_of(log_text(branch->id));
+
+    for (size_t i = 0; i < draft->n; i++)
+        if (joint_name_is_set(&draft->entries[i].member) &&
+            key_eq(&draft->entries[i].branch->subject, &branch->subject))
+            return draft->entries[i].member;
+    if (!joint_name_is_set(&name) || text_eq(name.text, "all") ||
+        json_object_get(draft->members, name.text) != NULL)
+        (void)snprintf(name.text, sizeof(name.text), CHARTER_PLACEHOLDER "%.12s",
+                       key_hex(&branch->subject).text);
+    return name;
+}
+
+static void add_members(const struct draft *draft)
+{
+    for (struct listed *entry = draft->entries; entry < draft->entries + draft->n; entry++) {
+        if (entry->kind == GRANT_SEAT)
+            continue;
+        if (!joint_name_is_set(&entry->member))
+            entry->member = invent_name(draft, entry->branch);
+        (void)json_object_set_new(draft->members, entry->member.text,
+                                  json_string(key_hex(&entry->branch->subject).text));
+    }
+}
+
+static bool is_everybody(const struct draft *draft, const json_t *names)
+{
+    size_t n_with_key = 0;
+
+    for (void *at = json_object_iter(draft->members); at != NULL;
+         at = json_object_iter_next(draft->members, at))
+        n_with_key += !text_eq(json_string_value(json_object_iter_value(at)), "none");
+    return n_with_key > 1 && json_array_size(names) == n_with_key;
+}
+
+/* ---- policies and types ---- */
+
+static bool is_seat_at(const struct listed *entry, const char *prefix)
+{
+    return terms_are_seat(&entry->branch->terms) && text_eq(entry->branch->terms.prefix, prefix);
+}
+
+static const char *member_of_seat(const struct draft *draft, const char *prefix,
+                                  const struct key *listed)
+{
+    const struct key holder = snapshot_holder(draft->snapshot, listed);
+    const struct held *seat = snapshot_seat(draft->snapshot, prefix, &holder);
+
+    return seat != NULL ? seat->member : "";
+}
+
+static json_t *export_approvers(const struct draft *draft, const char *prefix,
+                                const struct policy_form *form)
+{
+    json_t *by_member = json_object(), *others = json_array();
+
+    for (uint32_t i = 0; i < form->n; i++) {
+        const char *member = policy_form_has_groups(form)
+                                 ? form->groups[i].text
+                                 : member_of_seat(draft, prefix, &form->keys[i]);
+        const char *name = snapshot_name(draft->snapshot, &form->keys[i]);
+        const bool has_name = name[0] != 0 && strchr(name, '=') == NULL;
+        (void)json_array_append_new(member[0] != 0 ? list_at(by_member, member) : others,
+                                    json_sprintf("%s%s%s", has_name ? name : "",
+                                                 has_name ? "=" : "",
+                                                 key_hex(&form->keys[i]).text));
+        if (member[0] != 0) /* add_members fills in the key, if there is one */
+            (void)json_object_set_new(draft->members, member, json_string("none"));
+    }
+    const bool has_others = json_array_size(others) > 0;
+    if (has_others && json_object_size(by_member) > 0)
+        (void)json_array_append(others, by_member);
+    json_decref(has_others ? by_member : others);
+    return has_others ? others : by_member;
+}
+
+static void add_type(const struct draft *draft, const struct held_type *type)
+{
+    const struct terms requester = {type->prefix, TERMS_REQUESTER_RIGHTS, 0, 0};
+    bool is_of_root = type->is_of_t0;
+    struct policy_form form;
+
+    for (size_t i = 0; i < draft->n; i++)
+        is_of_root |= is_seat_at(&draft->entries[i], type->prefix);
+    if (!is_of_root || definition_is_retired(type->definition))
+        return;
+    if (type->prefix[strlen(type->prefix) - 1] != '/' || !policy_form_of(type->definition, &form)) {
+        (void)json_object_set_new(draft->types, type->prefix, definition_json(type->definition));
+        return;
+    }
+    for (size_t i = 0; i < draft->n; i++) {
+        if (is_seat_at(&draft->entries[i], type->prefix))
+            draft->entries[i].kind = GRANT_SEAT;
+        else if (terms_eq(&draft->entries[i].branch->terms, &requester))
+            draft->entries[i].kind = GRANT_REQUESTER;
+    }
+    (void)json_object_set_new(draft->policies, type->prefix,
+                              json_pack("{s:I, s:s, s:o, s:[]}", "need", (json_int_t)form.need,
+                                        "expires", policy_form_expiry(&form).text,
+                                        policy_form_has_groups(&form) ? "groups" : "approvers",
+                                        export_approvers(draft, type->prefix, &form),
+                                        "requesters"));
+}
+
+static void add_requesters(const struct draft *draft)
+{
+    for (const struct listed *entry = draft->entries; entry < draft->entries + draft->n; entry++) {
+        json_t *policy = json_object_get(draft->policies, entry->branch->terms.prefix);
+        json_t *names = json_object_get(policy, "requesters");
+        if (entry->kind == GRANT_REQUESTER)
+            add_once(names, entry->member.text);
+        if (is_everybody(draft, names))
+            (void)json_object_set_new(policy, "requesters", json_string("all"));
+    }
+}
+
+/* ---- grants ---- */
+
+static bool may_be_private(const struct draft *draft, const struct listed *entry)
+{
+    const char *prefix = entry->branch->terms.prefix;
+
+    for (size_t i = 0; i < draft->snapshot->n_types; i++) {
+        const char *of_type = draft->snapshot->types[i].prefix;
+        if (prefixes_overlap(prefix, of_type) &&
+            (json_object_get(draft->types, of_type) != NULL ||
+             json_object_get(draft->policies, of_type) != NULL))
+            return false;
+    }
+    for (const struct listed *other = draft->entries; other < draft->entries + draft->n; other++)
+        if (prefixes_overlap(prefix, other->branch->terms.prefix) &&
+            (other->kind != GRANT_PRIVATE || !text_eq(other->member.text, entry->member.text)))
+            return false;
+    return !prefixes_overlap(prefix, CHARTER_NODES_PREFIX);
+}
+
+static void find_shared(const struct draft *draft)
+{
+    for (bool has_found = true; has_found;) {
+        has_found = false;
+        for (struct listed *entry = draft->entries; entry < draft->entries + draft->n; entry++) {
+            if (entry->kind != GRANT_PRIVATE || may_be_private(draft, entry))
+                continue;
+            entry->kind = GRANT_SHARED;
+            has_found = true;
+        }
+    }
+}
+
+/* The member's name becomes the placeholder where it is a whole part of a private prefix. */
+static json_t *export_prefix(const struct listed *entry)
+{
+    const char *prefix = entry->branch->terms.prefix, *name = entry->member.text;
+
+    for (const char *at = prefix; entry->kind == GRANT_PRIVATE && *at != 0; at++)
+        if ((at == prefix || at[-1] == '/') && prefix_covers(name, at) && at[strlen(name)] == '/')
+            return json_sprintf("%.*s" CHARTER_MEMBER_MARK "%s", (int)(at - prefix), prefix,
+                                at + strlen(name));
+    return json_string(prefix);
+}
+
+static json_t *export_terms(const struct listed *entry)
+{
+    const struct terms *terms = &entry->branch->terms;
+    json_t *rights = json_array();
+    struct right right;
+
+    for (size_t cursor = 0; rights_next(log_text(terms->rights), &cursor, &right);)
+        (void)json_array_append_new(rights, json_stringn((const char *)right.family.data,
+                                                         right.family.size + 1 + right.verb.size));
+    return json_pack(
+        "{s:o, s:o, s:o*, s:o*}", "prefix", export_prefix(entry), "rights", rights, "leases_max",
+        terms->leases_max != 0 ? json_integer((json_int_t)terms->leases_max) : NULL, "actors_max",
+        terms->actors_max != 0 ? json_integer((json_int_t)terms->actors_max) : NULL);
+}
+
+/* Members with the same terms share a row. */
+static json_t *export_grants(const struct draft *draft, enum grant_kind kind)
+{
+    json_t *rows = json_array(), *by_terms = json_object();
+
+    for (const struct listed *entry = draft->entries; entry < draft->entries + draft->n; entry++) {
+        if (entry->kind != kind)
+            continue;
+        json_t *row = export_terms(entry);
+        char *terms = json_show(row, JSON_COMPACT);
+        if (json_object_get(by_terms, terms) == NULL) {
+            (void)json_object_set(row, "members", list_at(by_terms, terms));
+            (void)json_array_append(rows, row);
+        }
+        add_once(list_at(by_terms, terms), entry->member.text);
+        free(terms);
+        json_decref(row);
+    }
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        if (is_everybody(draft, json_object_get(json_array_get(rows, i), "members")))
+            (void)json_object_del(json_array_get(rows, i), "members");
+    json_decref(by_terms);
+    return rows;
+}
+
+json_t *charter_export(const struct snapshot *snapshot)
+{
+    struct draft draft = {snapshot,
+                          mem_new(snapshot->n_branches + 1, sizeof(struct listed)),
+                          0,
+                          json_object(),
+                          json_object(),
+                          json_object()};
+
+    for (size_t i = 0; i < snapshot->n_branches; i++)
+        if (snapshot->branches[i].is_live)
+            draft.entries[draft.n++] = (struct listed){
+                &snapshot->branches[i], joint_name_of(log_text(snapshot->branches[i].member)),
+                GRANT_PRIVATE};
+    for (size_t i = 0; i < snapshot->n_types; i++)
+        add_type(&draft, &snapshot->types[i]);
+    /* A member that has only leases left would be expelled if the file lacked it. */
+    for (size_t i = 0; i < snapshot->n_branches; i++)
+        if (snapshot->branches[i].n_leases > 0 && snapshot->branches[i].member[0] != 0)
+            (void)json_object_set_new(draft.members, snapshot->branches[i].member,
+                                      json_string("none"));
+    add_members(&draft);
+    add_requesters(&draft);
+    find_shared(&draft);
+    json_t *document = json_pack(
+        "{s:s, s:o, s:o, s:o, s:o, s:o}", "namespace", snapshot->space, "members", draft.members,
+        "private", export_grants(&draft, GRANT_PRIVATE), "shared",
+        export_grants(&draft, GRANT_SHARED), "policies", draft.policies, "types", draft.types);
+    free(draft.entries);
+    return document;
+}
+
+/* ---- YAML ---- */
+
+#define LINE_BYTES_MAX 80u
+
+static void add_name(struct buf *text, const char *name)
+{
+    if (name[0] >= 'a' && name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_-./")] == 0)
+        buf_text(text, name);
+    else
+        buf_json_string(text, log_text(name));
+    buf_char(text, ':');
+}
+
+/* Scalars and short lists are written as JSON, which is also YAML. */
+/* NOLINTNEXTLINE(misc-no-recursion): no deeper than a definition. */
+static void add_value(struct buf *text, json_t *value, int indent, bool follows_dash)
+{
+    char *line = json_show(value, 0);
+    const bool is_block = json_object_size(value) > 0 || json_is_object(json_array_get(value, 0)) ||
+                          (json_array_size(value) > 0 && strlen(line) > LINE_BYTES_MAX);
+
+    if (!is_block)
+        buf_printf(text, " %s", line);
+    free(line);
+    for (size_t i = 0; is_block && i < json_array_size(value); i++) {
+        buf_printf(text, "\n%*s-", indent, "");
+        add_value(text, json_array_get(value, i), indent + 2, true);
+    }
+    for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at)) {
+        if (follows_dash && at == json_object_iter(value))
+            buf_char(text, ' ');
+        else
+            buf_printf(text, "\n%*s", indent, "");
+        add_name(text, json_object_iter_key(at));
+        add_value(text, json_object_iter_value(at), indent + 2, false);
+    }
+}
+
+void charter_yaml(json_t *document, struct buf *text)
+{
+    buf_text(text, "# For `apm2 namespace plan`. Add each member's validators and t0_keys to have "
+                   "them checked.");
+    add_value(text, document, 0, false);
+    buf_char(text, '\n');
+}

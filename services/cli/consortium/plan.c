@@ -1,0 +1,143 @@
+#include "services/cli/consortium/plan.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "services/cli/consortium/plan_steps.h"
+
+/* Each lease of a former root takes an act, so one plan ends only so many. */
+#define ROOT_LEASES_ENDED_MAX 500u
+
+void plan_say(json_t *set, const char *format, ...)
+{
+    char text[1024];
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    (void)json_object_set_new(set, text, json_true());
+}
+
+bool plan_refuse_option(struct plan *plan, const char *option, const char *value, const char *why)
+{
+    (void)command_fail(&plan->error, APM_ERR_USAGE, "%s %s: %s", option, value, why);
+    return false;
+}
+
+bool plan_list_has(const struct plan_list *list, const char *item)
+{
+    for (uint32_t i = 0; i < list->n; i++)
+        if (text_eq(list->items[i], item))
+            return true;
+    return false;
+}
+
+bool plan_expels(const struct plan *plan, const char *member)
+{
+    return member[0] != 0 && charter_member(plan->charter, member) == NULL;
+}
+
+bool plan_distrusts(const struct plan *plan, const char *member)
+{
+    return plan_expels(plan, member) || plan_list_has(&plan->options->stolen, member);
+}
+
+bool plan_keeps_revoked(const struct plan *plan, const struct charter_grant *grant,
+                        const struct key *holder)
+{
+    const struct held_type *policy = snapshot_type(plan->snapshot, grant->terms.prefix);
+
+    if (grant->kind != GRANT_SEAT || policy == NULL || definition_is_retired(policy->definition) ||
+        definition_find_approver(policy->definition, &grant->key) == DEFINITION_UNKNOWN)
+        return false;
+    for (uint32_t i = 0; i < plan->options->n_reinstated; i++)
+        if (key_eq(&plan->options->reinstated[i], &grant->key))
+            return false;
+    const struct held *seat = snapshot_seat(plan->snapshot, grant->terms.prefix, holder);
+    return seat != NULL && !seat->is_live;
+}
+
+/* ---- leases that end one by one ---- */
+
+static void end_lease(struct plan *plan, size_t i)
+{
+    const struct held_lease *lease = &plan->snapshot->leases[i];
+
+    if (!plan->lease_ends[i])
+        acts_add(&plan->acts, EVENT_LeaseReleased,
+                 &(union event_payload){.LeaseReleased = {log_text(lease->resource), lease->id}});
+    plan->lease_ends[i] = true;
+}
+
+/* The former root key may have become a member's key. */
+static bool is_of_distrusted(const struct plan *plan, const struct key *issuer)
+{
+    for (size_t i = 0; i < plan->snapshot->n_branches; i++) {
+        const struct held *branch = &plan->snapshot->branches[i];
+        if ((key_eq(&branch->subject, issuer) || key_eq(&branch->approved_key, issuer)) &&
+            plan_distrusts(plan, branch->member))
+            return true;
+    }
+    return false;
+}
+
+static bool plan_leases(struct plan *plan)
+{
+    const struct snapshot *snapshot = plan->snapshot;
+    const struct plan_list *named = &plan->options->leases;
+    uint32_t n_of_root = 0;
+
+    for (size_t i = 0; i < snapshot->n_leases; i++) {
+        const struct held_lease *lease = &snapshot->leases[i];
+        if (lease->payer == NULL)
+            continue;
+        plan->lease_ends[i] = plan_fate(plan, lease->payer)->loses_leases;
+        if (lease->payer->depth == 0 &&
+            (plan->options->releases_leases || is_of_distrusted(plan, &lease->issuer)) &&
+            n_of_root++ < ROOT_LEASES_ENDED_MAX)
+            end_lease(plan, i);
+    }
+    if (n_of_root > ROOT_LEASES_ENDED_MAX)
+        plan_say(plan->next_steps,
+                 "plan again, because one plan ends only %u of the former root's leases",
+                 ROOT_LEASES_ENDED_MAX);
+    for (uint32_t k = 0; k < named->n; k++) {
+        size_t i = 0;
+        while (i < snapshot->n_leases && !text_eq(snapshot->leases[i].resource, named->items[k]))
+            i++;
+        if (i == snapshot->n_leases)
+            return plan_refuse_option(plan, "--end-lease", named->items[k],
+                                      "this resource is not leased");
+        end_lease(plan, i);
+    }
+    return true;
+}
+
+bool plan_make(struct plan *plan)
+{
+    plan->holders = mem_new(plan->charter->n_grants + 1, sizeof(*plan->holders));
+    plan->fates = mem_new(plan->snapshot->n_held + 1, sizeof(*plan->fates));
+    plan->lease_ends = mem_new(plan->snapshot->n_leases + 1, sizeof(*plan->lease_ends));
+    plan->admitted = json_object();
+    plan->expelled = json_object();
+    plan->warnings = json_object();
+    plan->next_steps = json_object();
+    /* Grants come before types, so that a new policy finds its approvers' capabilities. */
+    if (!plan_keys(plan) || !plan_grants(plan) || !plan_types(plan) || !plan_leases(plan))
+        return false;
+    plan_warnings(plan);
+    return true;
+}
+
+void plan_release(struct plan *plan)
+{
+    acts_release(&plan->acts);
+    free(plan->holders);
+    free(plan->fates);
+    free(plan->lease_ends);
+    json_decref(plan->admitted);
+    json_decref(plan->expelled);
+    json_decref(plan->warnings);
+    json_decref(plan->next_steps);
+}

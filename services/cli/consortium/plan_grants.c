@@ -1,0 +1,283 @@
+/* Compares the root's children with the file's grants. A child that serves a grant is kept, every
+ * other one is revoked, and the remaining grants are made. Revocations name ids, which no member
+ * can change, and come first because they free keys and room for the rest. */
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/mem.h"
+#include "services/cli/consortium/plan_steps.h"
+
+/* So much of a prefix goes into a new capability's id. */
+#define ID_LABEL_MAX 18
+
+struct matching {
+    struct plan *plan;
+    const struct held **served_by; /* by grant of the file; NULL: it has to be made */
+    json_t *listed;                /* by key in hex: its member in the file */
+    json_t *workers;               /* by key in hex: the id of a delegation that it keeps */
+    json_t *new_ids, *named;       /* sets */
+};
+
+static bool serves(const struct plan *plan, const struct held *branch, uint32_t i)
+{
+    const struct charter_grant *grant = &plan->charter->grants[i];
+
+    if (!branch->is_live || branch->expires || plan_fate(plan, branch)->is_wanted ||
+        !terms_eq(&branch->terms, &grant->terms))
+        return false;
+    if (key_eq(&branch->subject, &plan->holders[i]))
+        return branch->member[0] == 0 || text_eq(branch->member, grant->member);
+    return grant->kind != GRANT_SEAT && text_eq(branch->member, grant->member) &&
+           plan_list_has(&plan->options->lost, grant->member);
+}
+
+static void match(const struct matching *matching, uint32_t i)
+{
+    const struct plan *plan = matching->plan;
+    const char *member = plan->charter->grants[i].member;
+
+    if (member[0] != 0)
+        (void)json_object_set_new(matching->listed, key_hex(&plan->holders[i]).text,
+                                  json_string(member));
+    for (size_t k = 0; k < plan->snapshot->n_branches; k++) {
+        const struct held *branch = &plan->snapshot->branches[k];
+        if (!serves(plan, branch, i))
+            continue;
+        matching->served_by[i] = branch;
+        *plan_fate(plan, branch) = (struct fate){.member = member, .is_wanted = true};
+        return;
+    }
+}
+
+/* ---- what ends ---- */
+
+static void add_revocation(struct plan *plan, const struct held *held, bool releases)
+{
+    acts_add(&plan->acts, EVENT_CapabilityRevoked,
+             &(union event_payload){.CapabilityRevoked = {log_text(held->id), releases}});
+    plan_fate(plan, held)->is_revoked = true;
+    plan_fate(plan, held)->loses_leases = releases;
+}
+
+static void assign(struct plan *plan, const struct held *branch, const char *member,
+                   const struct key *holder)
+{
+    union event_payload payload = {
+        .MemberAssigned = {.capability_id = log_text(branch->id), .member = log_text(member)}};
+
+    if (!key_eq(holder, &branch->subject))
+        payload.MemberAssigned.subject = *holder;
+    acts_add(&plan->acts, EVENT_MemberAssigned, &payload);
+}
+
+static void inherit_fate(const struct plan *plan, const struct held *held)
+{
+    const struct held *parent = snapshot_find(plan->snapshot, held->parent);
+
+    if (parent != NULL)
+        *plan_fate(plan, held) = *plan_fate(plan, parent);
+}
+
+/* From before a hand-over, a key may hold capabilities of two members. The file says whose key it
+ * is only for the keys that it lists. */
+static void settle_delegation(const struct matching *matching, const struct held *held)
+{
+    struct plan *plan = matching->plan;
+    const struct fate *fate = plan_fate(plan, held);
+    const struct hash_text key = key_hex(&held->subject);
+    const char *listed = json_text(matching->listed, key.text);
+    const struct held *other =
+        snapshot_find(plan->snapshot, json_text(matching->workers, key.text));
+
+    inherit_fate(plan, held);
+    if (fate->is_revoked || !held->is_live)
+        return;
+    if (plan_list_has(&plan->options->capabilities, held->id)) {
+        add_revocation(plan, held, plan->options->releases_leases);
+    } else if (listed[0] != 0 && !text_eq(listed, fate->member)) {
+        plan_say(plan->warnings, "%s is revoked, because it gives %s power over a key of %s",
+                 held->id, fate->member, listed);
+        add_revocation(plan, held, plan->options->releases_leases);
+    } else if (other == NULL) {
+        (void)json_object_set_new(matching->workers, key.text, json_string(held->id));
+    } else if (!text_eq(plan_fate(plan, other)->member, fate->member)) {
+        plan_say(plan->warnings,
+                 "the key %s is shared by %s (capability %s) and %s (capability %s), so each has "
+                 "power over it; --end-capability ID ends one of them",
+                 key.text, plan_fate(plan, other)->member, other->id, fate->member, held->id);
+    }
+}
+
+static const char *member_of_key(const struct matching *matching, const struct key *key)
+{
+    const struct held *work =
+        snapshot_find(matching->plan->snapshot, json_text(matching->workers, key_hex(key).text));
+
+    return work != NULL ? plan_fate(matching->plan, work)->member
+                        : json_text(matching->listed, key_hex(key).text);
+}
+
+static void end_branch(const struct matching *matching, const struct held *branch)
+{
+    struct plan *plan = matching->plan;
+    const bool releases = plan->options->releases_leases || plan_distrusts(plan, branch->member);
+    const char *member = member_of_key(matching, &branch->subject);
+
+    if (!branch->is_live && !(releases && branch->n_leases > 0))
+        return;
+    if (plan_expels(plan, branch->member))
+        plan_say(plan->expelled, "%s", branch->member);
+    /* Leases from before a hand-over get a member, so that they end with its expulsion. */
+    if (!releases && branch->member[0] == 0 && member[0] != 0)
+        assign(plan, branch, member, &branch->subject);
+    add_revocation(plan, branch, releases);
+}
+
+static bool is_below_wanted(const struct plan *plan, const struct held *held)
+{
+    return held->branch != NULL && plan_fate(plan, held->branch)->is_wanted;
+}
+
+/* Parents precede their children in the snapshot. */
+static void end_unwanted(const struct matching *matching)
+{
+    const struct plan *plan = matching->plan;
+    const struct held *all = plan->snapshot->held;
+
+    for (size_t i = 0; i < plan->snapshot->n_held; i++)
+        if (all[i].depth > 1 && is_below_wanted(plan, &all[i]))
+            settle_delegation(matching, &all[i]);
+    for (size_t i = 0; i < plan->snapshot->n_held; i++) {
+        if (is_below_wanted(plan, &all[i]))
+            continue;
+        if (all[i].depth == 1)
+            end_branch(matching, &all[i]);
+        else
+            inherit_fate(plan, &all[i]);
+    }
+}
+
+/* ---- what begins ---- */
+
+/* "@acme:locks", or "@acme:locks.2" if the namespace still knows that id. */
+static void choose_id(const struct matching *matching, const struct charter_grant *grant,
+                      char id[ID_BYTES_MAX + 1])
+{
+    const char *label = grant->terms.prefix[0] != 0 ? grant->terms.prefix : "all";
+    const int n_label = (int)strlen(label) - (label[strlen(label) - 1] == '/');
+    const int size = snprintf(id, ID_BYTES_MAX + 1, "%c%s%c%.*s%s", JOINT_ID_MARK, grant->member,
+                              JOINT_ID_OF_ROOT, n_label < ID_LABEL_MAX ? n_label : ID_LABEL_MAX,
+                              label, grant->kind == GRANT_SEAT ? ".vote" : "");
+
+    for (uint32_t n = 2;
+         snapshot_find(matching->plan->snapshot, id) != NULL || json_flag(matching->new_ids, id);
+         n++)
+        (void)snprintf(id + size, ID_BYTES_MAX + 1 - (size_t)size, ".%u", n);
+    plan_say(matching->new_ids, "%s", id);
+}
+
+static void make_grant(const struct matching *matching, const struct charter_grant *grant,
+                       const struct key *holder)
+{
+    const struct held_type *policy = snapshot_type(matching->plan->snapshot, grant->terms.prefix);
+    char id[ID_BYTES_MAX + 1];
+    struct right right;
+
+    choose_id(matching, grant, id);
+    union event_payload payload = {
+        .CapabilityGranted = {.capability_id = log_text(id),
+                              .subject = *holder,
+                              .resource_prefix = log_text(grant->terms.prefix),
+                              .leases_max = grant->terms.leases_max,
+                              .actors_max = grant->terms.actors_max}};
+    struct event_list *rights = &payload.CapabilityGranted.rights;
+    for (size_t cursor = 0; rights_next(log_text(grant->terms.rights), &cursor, &right);)
+        rights->items[rights->n++] =
+            span_of(right.family.data, right.family.size + 1 + right.verb.size);
+    acts_add(&matching->plan->acts, EVENT_CapabilityGranted, &payload);
+    if (grant->kind == GRANT_SEAT && policy != NULL &&
+        definition_find_approver(policy->definition, &grant->key) != DEFINITION_UNKNOWN)
+        plan_say(
+            matching->plan->warnings,
+            "%s: this approver gets a new capability, so it votes again even if it was revoked",
+            grant->place);
+}
+
+static void name_key(const struct matching *matching, const struct key *key, const char *name)
+{
+    struct plan *plan = matching->plan;
+
+    if (!json_flag(matching->named, key_hex(key).text) &&
+        !text_eq(name, snapshot_name(plan->snapshot, key)))
+        acts_add(&plan->acts, EVENT_KeyNamed,
+                 &(union event_payload){.KeyNamed = {*key, log_text(name)}});
+    plan_say(matching->named, "%s", key_hex(key).text);
+}
+
+static void provide(const struct matching *matching, uint32_t i)
+{
+    struct plan *plan = matching->plan;
+    const struct charter_grant *grant = &plan->charter->grants[i];
+    const struct held *branch = matching->served_by[i];
+    const struct key *holder = &plan->holders[i];
+
+    if (plan_keeps_revoked(plan, grant, holder)) {
+        plan_say(plan->warnings,
+                 "%s: this approver stays revoked; remove it from the file, or add --reinstate %s",
+                 grant->place, key_hex(&grant->key).text);
+        return;
+    }
+    if (branch == NULL)
+        make_grant(matching, grant, holder);
+    else if (!text_eq(branch->member, grant->member) || !key_eq(&branch->subject, holder))
+        assign(plan, branch, grant->member, holder);
+    else
+        return;
+    if (snapshot_name(plan->snapshot, holder)[0] == 0)
+        name_key(matching, holder, grant->key_name);
+}
+
+static bool check_named_capabilities(struct plan *plan)
+{
+    const struct plan_list *ids = &plan->options->capabilities;
+
+    for (uint32_t i = 0; i < ids->n; i++) {
+        const struct held *held = snapshot_find(plan->snapshot, ids->items[i]);
+        if (held == NULL || !held->is_live)
+            return plan_refuse_option(plan, "--end-capability", ids->items[i],
+                                      "no live capability has this id");
+        if (held->depth < 2)
+            return plan_refuse_option(
+                plan, "--end-capability", ids->items[i],
+                "no member has delegated this; to end a grant of the root, change the file");
+    }
+    return true;
+}
+
+bool plan_grants(struct plan *plan)
+{
+    const struct charter *charter = plan->charter;
+
+    if (!check_named_capabilities(plan))
+        return false;
+    const struct matching matching = {
+        plan,          (const struct held **)mem_new(charter->n_grants + 1, sizeof(struct held *)),
+        json_object(), json_object(),
+        json_object(), json_object()};
+    for (size_t i = 0; i < plan->snapshot->n_held; i++)
+        plan->fates[i].member = plan->snapshot->held[i].member;
+    for (uint32_t i = 0; i < charter->n_grants; i++)
+        match(&matching, i);
+    end_unwanted(&matching);
+    for (uint32_t i = 0; i < charter->n_grants; i++)
+        if (charter->grants[i].renames)
+            name_key(&matching, &charter->grants[i].key, charter->grants[i].key_name);
+    for (uint32_t i = 0; i < charter->n_grants; i++)
+        provide(&matching, i);
+    free((void *)matching.served_by);
+    json_decref(matching.listed);
+    json_decref(matching.workers);
+    json_decref(matching.new_ids);
+    json_decref(matching.named);
+    return true;
+}

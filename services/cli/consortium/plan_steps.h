@@ -1,0 +1,38 @@
+/*
+ * plan_steps - the steps of plan_make in their order, and what they share.
+ *
+ * A step that returns false has filled in the plan's error.
+ */
+#ifndef APM2_CLI_PLAN_STEPS_H
+#define APM2_CLI_PLAN_STEPS_H
+
+#include "services/cli/consortium/plan.h"
+
+bool plan_keys(struct plan *plan);
+bool plan_grants(struct plan *plan);
+bool plan_types(struct plan *plan);
+void plan_warnings(struct plan *plan);
+
+#define PLAN_REFUSE(plan, ...) charter_refuse((plan)->charter, &(plan)->error, __VA_ARGS__)
+bool plan_refuse_option(struct plan *plan, const char *option, const char *value, const char *why);
+
+/* Adds a text to one of the plan's sets. */
+void plan_say(json_t *set, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+bool plan_list_has(const struct plan_list *list, const char *item);
+/* Is it a member's name that the file lacks? */
+bool plan_expels(const struct plan *plan, const char *member);
+/* Is the member expelled, or its key stolen? Then its leases end. */
+bool plan_distrusts(const struct plan *plan, const char *member);
+
+/* Is this the seat of an approver whom the policy still lists, but who was revoked? An unrelated
+ * change must not give that vote back. */
+bool plan_keeps_revoked(const struct plan *plan, const struct charter_grant *grant,
+                        const struct key *holder);
+
+static inline struct fate *plan_fate(const struct plan *plan, const struct held *held)
+{
+    return &plan->fates[held - plan->snapshot->held];
+}
+
+#endif

@@ -1,0 +1,156 @@
+/* Compares the registered types with the file's policies and types. A type that T0 registered is
+ * retired when it leaves the file. Members' own types are left alone unless --retire names them. */
+#include "services/cli/consortium/plan_steps.h"
+
+#include "common/platform/schema/definition_retire.h"
+
+static void add_version(struct plan *plan, const char *prefix, const struct definition *wanted,
+                        bool is_breaking)
+{
+    const struct held_type *present = snapshot_type(plan->snapshot, prefix);
+    const struct hash replaces = present != NULL
+                                     ? definition_digest(definition_bytes(present->definition))
+                                     : (struct hash){{0}};
+
+    if (is_breaking || definition_is_extended(wanted))
+        acts_add(
+            &plan->acts, EVENT_SchemaDefined,
+            &(union event_payload){.SchemaDefined = {log_text(prefix), definition_bytes(wanted),
+                                                     replaces, is_breaking, 0}});
+    else
+        acts_add(&plan->acts, EVENT_SchemaRegistered,
+                 &(union event_payload){
+                     .SchemaRegistered = {log_text(prefix), definition_bytes(wanted), replaces}});
+}
+
+static bool is_to_retire(const struct plan *plan, const struct held_type *type)
+{
+    return !definition_is_retired(type->definition) &&
+           charter_type(plan->charter, type->prefix) == NULL &&
+           (type->is_of_t0 || plan_list_has(&plan->options->types, type->prefix));
+}
+
+static bool retire(struct plan *plan, const struct held_type *type)
+{
+    struct error_detail detail = {""};
+    struct retirement retirement;
+
+    if (definition_retire(type->definition, &retirement, &detail) != APM_OK)
+        return plan_refuse_option(plan, "--retire", type->prefix, detail.text);
+    if (retirement.is_looser)
+        plan_say(plan->warnings, "%s: " RETIREMENT_LOOSENS, type->prefix);
+    add_version(plan, type->prefix, retirement.definition, false);
+    definition_free(retirement.definition);
+    return true;
+}
+
+static void warn_if_left_over(struct plan *plan, const struct held_type *type)
+{
+    if (definition_is_retired(type->definition) ||
+        charter_type(plan->charter, type->prefix) != NULL)
+        return;
+    for (uint32_t i = 0; i < plan->charter->n_grants; i++) {
+        const struct charter_grant *grant = &plan->charter->grants[i];
+        if (grant->kind != GRANT_PRIVATE || !prefix_covers(grant->terms.prefix, type->prefix))
+            continue;
+        if (plan_distrusts(plan, grant->member))
+            plan_say(
+                plan->warnings,
+                "the thief may have registered or changed the type at %s; if so, add --retire %s",
+                type->prefix, type->prefix);
+        return;
+    }
+    plan_say(plan->warnings,
+             "the type at %s is neither in the file nor below a private prefix; if it is left "
+             "over, add --retire %s",
+             type->prefix, type->prefix);
+}
+
+/* A seat follows its approver's rotations, so they make no new version of a policy. */
+static struct key key_to_list(const struct plan *plan, const struct held_type *present,
+                              const struct key *key)
+{
+    const struct key holder = snapshot_holder(plan->snapshot, key);
+
+    if (present == NULL || key_eq(&holder, key))
+        return holder;
+    const struct definition_approvers listed = definition_approvers(present->definition);
+    for (uint32_t i = 0; i < listed.n_keys; i++) {
+        const struct key of_listed = snapshot_holder(plan->snapshot, &listed.keys[i]);
+        if (key_eq(&of_listed, &holder))
+            return listed.keys[i];
+    }
+    return holder;
+}
+
+static bool put_in_force(struct plan *plan, const struct charter_type *type,
+                         const struct definition *wanted)
+{
+    const struct held_type *present = snapshot_type(plan->snapshot, type->prefix);
+    struct schema_fault fault;
+
+    if (present != NULL && span_eq(definition_bytes(present->definition), definition_bytes(wanted)))
+        return true;
+    for (size_t i = 0; i < plan->snapshot->n_types; i++) {
+        const struct held_type *other = &plan->snapshot->types[i];
+        if (other != present && prefixes_overlap(other->prefix, type->prefix) &&
+            !is_to_retire(plan, other))
+            return PLAN_REFUSE(plan, type->place,
+                               "its prefix overlaps the type at %s, which must be retired "
+                               "(--retire) and have no objects",
+                               other->prefix);
+    }
+    const bool is_breaking =
+        present != NULL && !definition_is_compatible(present->definition, wanted, &fault);
+    if (is_breaking && !plan->options->allows_breaking)
+        return PLAN_REFUSE(
+            plan, type->place,
+            "this does not accept all that the version in force does, so it needs --breaking: %s",
+            schema_fault_text(&fault).text);
+    add_version(plan, type->prefix, wanted, is_breaking);
+    return true;
+}
+
+static bool put_policy_in_force(struct plan *plan, const struct charter_type *type)
+{
+    struct policy_form form = type->policy;
+    struct error_detail detail = {""};
+    struct definition *wanted = NULL;
+
+    for (uint32_t i = 0; i < form.n; i++)
+        form.keys[i] =
+            key_to_list(plan, snapshot_type(plan->snapshot, type->prefix), &type->policy.keys[i]);
+    if (policy_form_build(&form, &wanted, &detail) != APM_OK)
+        return PLAN_REFUSE(plan, type->place, "%s", detail.text);
+    const bool is_good = put_in_force(plan, type, wanted);
+    definition_free(wanted);
+    return is_good;
+}
+
+bool plan_types(struct plan *plan)
+{
+    const struct plan_list *named = &plan->options->types;
+    bool is_good = true;
+
+    for (uint32_t i = 0; i < named->n; i++) {
+        if (snapshot_type(plan->snapshot, named->items[i]) == NULL)
+            return plan_refuse_option(
+                plan, "--retire", named->items[i],
+                "no type has exactly this prefix; `apm2 schema list` shows them");
+        if (charter_type(plan->charter, named->items[i]) != NULL)
+            return plan_refuse_option(plan, "--retire", named->items[i],
+                                      "remove it from the file too");
+    }
+    for (size_t i = 0; is_good && i < plan->snapshot->n_types; i++) {
+        if (is_to_retire(plan, &plan->snapshot->types[i]))
+            is_good = retire(plan, &plan->snapshot->types[i]);
+        else
+            warn_if_left_over(plan, &plan->snapshot->types[i]);
+    }
+    for (uint32_t i = 0; is_good && i < plan->charter->n_types; i++) {
+        const struct charter_type *type = &plan->charter->types[i];
+        is_good = type->definition != NULL ? put_in_force(plan, type, type->definition)
+                                           : put_policy_in_force(plan, type);
+    }
+    return is_good;
+}

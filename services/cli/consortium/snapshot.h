@@ -1,0 +1,95 @@
+/*
+ * snapshot - what a plan needs to know of a namespace, as the validators have told it.
+ *
+ * Only snapshot_read asks anybody. All texts live as long as the snapshot.
+ */
+#ifndef APM2_CLI_SNAPSHOT_H
+#define APM2_CLI_SNAPSHOT_H
+
+#include "common/platform/governance/proposal.h"
+#include "common/platform/schema/definition_json.h"
+#include "common/pure/base/hash.h"
+#include "services/cli/consortium/terms.h"
+#include "services/cli/line/say.h"
+
+/* A capability. A child of the root is called a branch. */
+struct held {
+    const char *id, *parent;
+    uint64_t depth;
+    struct terms terms;
+    struct key subject;
+    bool is_live, expires;
+    uint64_t n_leases, n_below; /* with all below it; released leases do not count */
+    const char *member;         /* "": none */
+    struct key approved_key;    /* of a branch: the key that T0 gave it to; zero: T0 did not */
+    const struct held *branch;  /* above it, or itself; NULL: none is known */
+};
+
+struct held_lease {
+    const char *resource, *holder;
+    const struct held *payer; /* NULL: it was granted after the capabilities were read */
+    struct hash id;
+    struct key issuer;
+};
+
+struct held_type {
+    const char *prefix;
+    struct definition *definition; /* the version in force */
+    bool is_of_t0;
+};
+
+struct held_rotation {
+    struct key from, to;
+};
+
+struct snapshot {
+    const char *space;
+    bool is_joint, is_confirmed;
+    uint64_t n_root_changes;
+    struct electors electors;
+    size_t n_held, n_leases, n_types, n_rotations;
+    struct held *held; /* sorted by depth, and then by id */
+    size_t n_branches;
+    struct held *branches; /* a part of `held` */
+    struct held_lease *leases;
+    struct held_type *types;
+    struct held_rotation *rotations; /* those that the cluster remembers */
+    json_t *names;                   /* by key in hex */
+    json_t *index;                   /* by id: the place in `held` */
+    json_t *kept;                    /* owns the texts */
+};
+
+enum snapshot_extent { SNAPSHOT_WITHOUT_LEASES, SNAPSHOT_ALL };
+
+/* f + 1 validators confirm the reads if an actor's key is at hand. Release the snapshot also after
+ * a failure. */
+WARN_UNUSED enum apm_err snapshot_read(const struct invocation *invocation, const char *space,
+                                       enum snapshot_extent extent, struct snapshot *snapshot,
+                                       struct command_error *ret_error);
+void snapshot_release(struct snapshot *snapshot);
+
+/* Sorts `held`, and finds the branches. */
+void snapshot_link(struct snapshot *snapshot);
+
+/* NULL: there is none. */
+const struct held *snapshot_find(const struct snapshot *snapshot, const char *id);
+const struct held_type *snapshot_type(const struct snapshot *snapshot, const char *prefix);
+/* The branch that gives the key a vote at this prefix, or else one that did. */
+const struct held *snapshot_seat(const struct snapshot *snapshot, const char *prefix,
+                                 const struct key *key);
+/* "": the key has no name. */
+const char *snapshot_name(const struct snapshot *snapshot, const struct key *key);
+
+/* The key that stands for this one after its holder's own rotations. It is zero for a former key
+ * whose successor holds nothing any more. */
+struct key snapshot_holder(const struct snapshot *snapshot, const struct key *key);
+
+static inline struct hash_text key_hex(const struct key *key)
+{
+    struct hash_text out;
+
+    hex_encode(key->b, sizeof(key->b), out.text);
+    return out;
+}
+
+#endif

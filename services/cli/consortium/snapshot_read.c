@@ -1,0 +1,264 @@
+/* Reads a snapshot with several queries. T0's count of changes is read first, so a proposal that
+ * rests on a snapshot is stale if T0 has changed anything since the reading began. */
+#include "services/cli/consortium/snapshot.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "common/platform/schema/schema_row.h"
+#include "common/pure/event/joint.h"
+#include "services/cli/cluster/reading.h"
+#include "services/cli/cluster/session_key.h"
+#include "services/cli/governance/acts_submit.h"
+#include "services/cli/submit/submitter.h"
+
+#define IDS_PER_QUERY 64u
+
+struct source {
+    const struct invocation *invocation;
+    struct apm2_key *key; /* read once, so that a passphrase is typed once; may be NULL */
+    struct snapshot *snapshot;
+    struct command_error *error;
+};
+
+/* False: the answer is malformed, or a further read has failed. */
+typedef bool page_taker(const struct source *source, json_t *page);
+
+/* Consumes the arguments. */
+static bool read_pages(const struct source *source, const char *verb, json_t *args,
+                       page_taker *take)
+{
+    struct reading reading = {
+        .invocation = source->invocation, .request = {NULL, verb, args}, .key = source->key};
+    bool is_good = true;
+
+    (void)json_object_set_new(args, "namespace", json_string(source->snapshot->space));
+    for (bool has_more = true; is_good && has_more;) {
+        json_t *page = NULL;
+        is_good = reading_next(&reading, &page, source->error) == APM_OK && take(source, page);
+        source->snapshot->is_confirmed &= page == NULL || json_flag(page, "confirmed");
+        has_more = json_object_set(args, "cursor", json_object_get(page, "next")) == 0;
+        json_decref(page);
+    }
+    if (!is_good && source->error->err == APM_OK)
+        (void)command_fail(source->error, APM_ERR_FAILED,
+                           "the answer to the query `%s` is malformed", verb);
+    reading_end(&reading, NULL);
+    json_decref(args);
+    return is_good;
+}
+
+static const char *keep(struct snapshot *snapshot, const json_t *row, const char *name)
+{
+    (void)json_array_append(snapshot->kept, json_object_get(row, name));
+    return json_text(row, name);
+}
+
+static bool take_key(const json_t *row, const char *name, struct key *ret_key)
+{
+    return json_field_hex(row, name, sizeof(*ret_key), ret_key->b);
+}
+
+static bool take_governance(const struct source *source, json_t *page)
+{
+    struct electors *electors = &source->snapshot->electors;
+    const json_t *rows = json_object_get(page, "validators");
+
+    source->snapshot->is_joint = json_flag(page, "joint");
+    source->snapshot->n_root_changes = json_u64(page, "root_changes");
+    if (json_u64(page, "time_ms") > clock_wall_ms() + TIME_AHEAD_MAX_MS)
+        electors->block_time_ms = json_u64(page, "time_ms");
+    for (uint32_t *n = &electors->n_validators; *n < json_array_size(rows); ++*n)
+        if (*n == VALIDATORS_MAX ||
+            !take_key(json_array_get(rows, *n), "key", &electors->validators[*n]) ||
+            !json_field_text(json_array_get(rows, *n), "id", electors->ids[*n],
+                             sizeof(electors->ids[*n])))
+            return false;
+    return proposal_read_t0(json_object_get(page, "t0"), &electors->t0);
+}
+
+static bool take_capabilities(const struct source *source, json_t *page)
+{
+    struct snapshot *snapshot = source->snapshot;
+    const json_t *rows = json_object_get(page, "capabilities");
+
+    snapshot->held = mem_resize(snapshot->held, (snapshot->n_held + json_array_size(rows) + 1) *
+                                                    sizeof(struct held));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        struct held *held = &snapshot->held[snapshot->n_held++];
+        *held = (struct held){
+            .id = keep(snapshot, row, "id"),
+            .parent = keep(snapshot, row, "parent"),
+            .depth = json_u64(row, "depth"),
+            .terms = {keep(snapshot, row, "resource_prefix"), keep(snapshot, row, "rights"),
+                      json_u64(row, "leases_max"), json_u64(row, "actors_max")},
+            .is_live = text_eq(json_text(row, "state"), "live"),
+            .expires = json_u64(row, "expires_ms") != 0,
+            .n_below = json_u64(row, "actors"),
+            .member = keep(snapshot, row, "member"),
+        };
+        /* An ended capability loses its parent when its leases are released. */
+        held->n_leases = held->is_live || held->parent[0] != 0 ? json_u64(row, "leases") : 0;
+        if (!take_key(row, "subject", &held->subject))
+            return false;
+    }
+    return true;
+}
+
+static bool take_approved_keys(const struct source *source, json_t *page)
+{
+    struct snapshot *snapshot = source->snapshot;
+
+    for (size_t i = 0; i < snapshot->n_branches; i++)
+        (void)take_key(json_object_get(page, "approved_keys"), snapshot->branches[i].id,
+                       &snapshot->branches[i].approved_key);
+    return true;
+}
+
+static bool read_capabilities(const struct source *source)
+{
+    struct snapshot *snapshot = source->snapshot;
+    bool is_good = read_pages(source, "capabilities", json_object(), take_capabilities);
+
+    snapshot_link(snapshot);
+    for (size_t i = 0; is_good && snapshot->is_joint && i < snapshot->n_branches;) {
+        json_t *ids = json_array();
+        while (i < snapshot->n_branches && json_array_size(ids) < IDS_PER_QUERY)
+            (void)json_array_append_new(ids, json_string(snapshot->branches[i++].id));
+        is_good = read_pages(source, "members", json_pack("{s:o}", "ids", ids), take_approved_keys);
+    }
+    return is_good;
+}
+
+static bool take_rotations(const struct source *source, json_t *page)
+{
+    struct snapshot *snapshot = source->snapshot;
+    const json_t *rows = json_object_get(page, "actors");
+
+    snapshot->rotations =
+        mem_resize(snapshot->rotations, (snapshot->n_rotations + json_array_size(rows) + 1) *
+                                            sizeof(struct held_rotation));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        struct held_rotation *rotation = &snapshot->rotations[snapshot->n_rotations];
+        snapshot->n_rotations += take_key(json_array_get(rows, i), "key", &rotation->from) &&
+                                 take_key(json_array_get(rows, i), "successor", &rotation->to);
+    }
+    return true;
+}
+
+static bool take_leases(const struct source *source, json_t *page)
+{
+    struct snapshot *snapshot = source->snapshot;
+    const json_t *rows = json_object_get(page, "leases");
+
+    snapshot->leases =
+        mem_resize(snapshot->leases,
+                   (snapshot->n_leases + json_array_size(rows) + 1) * sizeof(struct held_lease));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        struct held_lease *lease = &snapshot->leases[snapshot->n_leases++];
+        *lease =
+            (struct held_lease){.resource = keep(snapshot, row, "resource"),
+                                .holder = keep(snapshot, row, "holder"),
+                                .payer = snapshot_find(snapshot, json_text(row, "capability"))};
+        if (!take_key(row, "issuer", &lease->issuer) ||
+            !json_field_hex(row, "id", sizeof(lease->id), lease->id.b))
+            return false;
+    }
+    return true;
+}
+
+static bool take_definition(const struct source *source, json_t *page)
+{
+    struct snapshot *snapshot = source->snapshot;
+    const json_t *version = json_array_get(json_object_get(page, "definitions"), 0);
+    struct held_type *type = &snapshot->types[snapshot->n_types];
+    struct schema_row row;
+
+    if (!schema_row_of_version(snapshot->space, version, &row))
+        return version == NULL; /* the type has just left its prefix */
+    uint8_t *bytes = schema_row_take_definition(&row, version);
+    const bool is_read = bytes != NULL && definition_of_bytes(span_of(bytes, row.size),
+                                                              &type->definition, NULL) == APM_OK;
+    free(bytes);
+    type->prefix = keep(snapshot, version, "prefix");
+    type->is_of_t0 = key_eq(&row.registered_by, &joint_root_key);
+    snapshot->n_types += is_read;
+    return is_read;
+}
+
+static bool take_versions(const struct source *source, json_t *page)
+{
+    struct snapshot *snapshot = source->snapshot;
+    const json_t *rows = json_object_get(page, "definitions");
+
+    snapshot->types = mem_resize(snapshot->types, (snapshot->n_types + json_array_size(rows) + 1) *
+                                                      sizeof(struct held_type));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (json_flag(row, "newest") &&
+            !read_pages(
+                source, "definitions",
+                json_pack("{s:s, s:b}", "resource", json_text(row, "prefix"), "groups", true),
+                take_definition))
+            return false;
+    }
+    return true;
+}
+
+static bool take_names(const struct source *source, json_t *page)
+{
+    const json_t *rows = json_object_get(page, "key_names");
+
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        (void)json_object_set(source->snapshot->names, json_text(json_array_get(rows, i), "key"),
+                              json_object_get(json_array_get(rows, i), "name"));
+    return true;
+}
+
+/* A member that keeps renaming its workers can spoil this read, which must not stop a plan. */
+static void read_names(struct source source)
+{
+    source.error = &(struct command_error){0};
+    (void)read_pages(&source, "key_names", json_object(), take_names);
+}
+
+static bool read_all(const struct source *source, enum snapshot_extent extent)
+{
+    if (!read_pages(source, "members", json_object(), take_governance) ||
+        !read_capabilities(source))
+        return false;
+    read_names(*source);
+    return read_pages(source, "actors", json_object(), take_rotations) &&
+           read_pages(source, "definitions", json_pack("{s:b}", "groups", true), take_versions) &&
+           (extent != SNAPSHOT_ALL || read_pages(source, "leases", json_object(), take_leases));
+}
+
+enum apm_err snapshot_read(const struct invocation *invocation, const char *space,
+                           enum snapshot_extent extent, struct snapshot *snapshot,
+                           struct command_error *ret_error)
+{
+    struct source source = {invocation, NULL, snapshot, ret_error};
+    struct apm2_error_detail why;
+    struct cluster cluster;
+
+    *snapshot = (struct snapshot){
+        .space = space, .is_confirmed = true, .names = json_object(), .kept = json_array()};
+    if (cluster_open(invocation, &cluster, ret_error) != APM_OK)
+        return ret_error->err;
+    if (cluster.actor_key[0] != 0 && !session_key_read(&cluster, &source.key, &why) &&
+        has_option(invocation, OPTION_key))
+        return command_fail_detail(ret_error, &why);
+    const bool is_read = read_all(&source, extent);
+    apm2_key_close(&source.key);
+    if (is_read && !snapshot->is_confirmed && !say_is_json(invocation))
+        (void)fprintf(stderr, "apm2: note: not confirmed, this is the word of one node; with a "
+                              "member's --key, other validators confirm it\n");
+    if (!is_read && cluster.nodes[0].run_dir[0] == 0 &&
+        (ret_error->err == APM_ERR_DENIED || cluster.actor_key[0] == 0))
+        command_hint(ret_error, ACTS_NO_ACTOR_HINT);
+    return is_read ? APM_OK : ret_error->err;
+}

@@ -1,0 +1,54 @@
+/*
+ * terms - what a grant allows, whether a file asks for it or the namespace has it.
+ */
+#ifndef APM2_CLI_TERMS_H
+#define APM2_CLI_TERMS_H
+
+#include <string.h>
+
+#include "common/platform/os/log.h"
+#include "common/pure/event/rights.h"
+#include "common/pure/schema/policy_capability.h"
+
+/* A member that may ask for approvals can pass that on to its workers. */
+#define TERMS_REQUESTER_RIGHTS "adjudication/request capability/*"
+
+struct terms {
+    const char *prefix;              /* "": all names */
+    const char *rights;              /* sorted, as rights_text gives them */
+    uint64_t leases_max, actors_max; /* 0: no quota */
+};
+
+static inline bool text_eq(const char *a, const char *b)
+{
+    return strcmp(a, b) == 0;
+}
+
+static inline bool terms_eq(const struct terms *a, const struct terms *b)
+{
+    return text_eq(a->prefix, b->prefix) && text_eq(a->rights, b->rights) &&
+           a->leases_max == b->leases_max && a->actors_max == b->actors_max;
+}
+
+static inline bool terms_allow(const struct terms *terms, const char *right)
+{
+    return rights_text_covers(log_text(terms->rights), log_text(right));
+}
+
+/* An approver's vote rests on such a grant. It goes to the approver's key, not to the member's. */
+static inline bool terms_are_seat(const struct terms *terms)
+{
+    return text_eq(terms->rights, POLICY_APPROVER_RIGHT);
+}
+
+static inline bool prefix_covers(const char *prefix, const char *name)
+{
+    return strncmp(prefix, name, strlen(prefix)) == 0;
+}
+
+static inline bool prefixes_overlap(const char *a, const char *b)
+{
+    return prefix_covers(a, b) || prefix_covers(b, a);
+}
+
+#endif

@@ -1,0 +1,374 @@
+/* A consortium's file, its plan and its export, on namespaces that are written out by hand. In all
+ * texts, $1 to $9 stand for the keys whose hex digits are all that digit. */
+#include "common/platform/json/json_field.h"
+#include "common/platform/json/json_show.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/event/bundle.h"
+#include "services/cli/consortium/charter_export.h"
+#include "services/cli/consortium/plan_report.h"
+#include "services/cli/governance/acts_text.h"
+#include "tests/support/unit.h"
+
+#define LOCKS "shared: [{prefix: l/, rights: lease/issue}]\n"
+#define ONE "members: {a: $1}\n"
+#define TWO "members: {a: $1, b: $2}\n"
+#define HOME "private: [{prefix: '{member}/', rights: lease/issue}]\n"
+
+static struct key key_of(int digit)
+{
+    struct key key;
+
+    memset(key.b, digit * 0x11, sizeof(key.b));
+    return key;
+}
+
+static struct charter *parse(const char *body, struct command_error *error)
+{
+    struct charter *charter = NULL;
+    struct buf text;
+
+    buf_init(&text, 64 * KIB);
+    buf_text(&text, "namespace: kernel\n");
+    for (; *body != 0; body++) {
+        const struct key key = key_of(body[1] - '0');
+        if (*body == '$')
+            buf_printf(&text, "'%s'", key_hex(&key).text);
+        else
+            buf_char(&text, *body);
+        body += *body == '$';
+    }
+    const enum apm_err err = charter_parse("c.yaml", buf_span(&text), &charter, error);
+    buf_release(&text);
+    return err == APM_OK ? charter : NULL;
+}
+
+static void assert_says(const char *text, const char *part)
+{
+    ck_assert_msg(strstr(text, part) != NULL, "no \"%s\" in: %.1500s", part, text);
+}
+
+static const char *const bad_files[][2] = {
+    {"", "c.yaml: members: is missing"},
+    {"memebrs: {a: $1}", "memebrs: unknown field; did you mean members?"},
+    {"members: {a: {key: $1, validator: n1}}", "members.a.validator: unknown field"},
+    {"members:\xc2\xa0{a: $1}\n  b: c", "no-break spaces"},
+    {"members:\n\u00a0 a: $1", "line 3 of the YAML: replace the no-break"},
+    {"members: {a: \u201ca.pub\u201d}", "line 2 of the YAML: replace the typographic quotes"},
+    {ONE "private: {prefix: \"\\x24{member}/\", rights: a/b}", "without a dollar"},
+    {"members: [a]", "members: must be a mapping"},
+    {"members: {a: }", "members.a: is missing"},
+    {"members: {Acme: $1}", "members.Acme: a member's name"},
+    {"members: {t0: $1}", "members.t0: a member's name"},
+    {"members: {a: $0}", "members.a: nobody can sign"},
+    {"members: {a: none.pub}", "members.a: none.pub"},
+    {"members: {a: $1, a: $2}", "line 2"},
+    {"members: {a: $1, b: $1}", "used twice, here and in members.a"},
+    {"members: {a: {key: $1, t0_keys: $1}}", "used twice"},
+    {"members: {a: {key: $1, validators: n}, b: {key: $2, validators: n}}",
+     "validator n is used twice"},
+    {TWO "private: {prefix: x/, rights: a/b}", "\"x/\" of a overlaps \"x/\" of b"},
+    {"members: {a: $1, ab: $2}\nprivate: {prefix: '{member}', rights: a/b}", "overlaps \"ab\""},
+    {"members: {node: $1}\n" HOME, "private[1]: the private prefix \"node/\""},
+    {ONE HOME "shared: [{prefix: a/x, rights: a/b}]", "in shared[1]"},
+    {ONE HOME "shared: [{prefix: '', rights: a/b}]", "in shared[1]"},
+    {ONE HOME "policies: {a/p: {need: 1, approvers: $3}}", "policies.a/p"},
+    {ONE HOME "types: {a: work}", "overlaps types.a"},
+    {ONE "types: {w/: work, w/x: work}", "types.w/x: its prefix overlaps"},
+    {ONE "shared: [{rights: a/b}]", "shared[1].prefix: is missing"},
+    {ONE "shared: [{prefix: x*, rights: a/b}]", "shared[1].prefix: a prefix is no pattern"},
+    {ONE "shared: [{prefix: '{name}', rights: a/b}]", "placeholder"},
+    {ONE "shared: [{prefix: \"x\\0y\", rights: a/b}]", "shared[1].prefix"},
+    {ONE "shared: [{prefix: x, rights: [a/b, lease]}]", "shared[1].rights[2]"},
+    {ONE "shared: [{prefix: x, rights: a/b, members: }]", "shared[1].members: is empty"},
+    {ONE "shared: [{prefix: x, rights: a/b, members: [a, a]}]", "used twice"},
+    {ONE "shared: [{prefix: x, rights: a/b, members: b}]", "b is not among the members"},
+    {ONE "shared: [{prefix: x, rights: a/b, leases_max: 0}]", "shared[1].leases_max"},
+    {ONE "shared: [{prefix: x, rights: a/b, actors_max: 1.5}]", "shared[1].actors_max"},
+    {ONE "policies: {p: {approvers: $3}}", "policies.p: `need` is missing"},
+    {ONE "policies: {p: {need: 1, approvers: [$3, $3]}}", "approvers[2]: one key is used twice"},
+    {ONE "policies: {p: {need: 2, groups: {a: [$3, $4]}}}", "policies.p.need"},
+    {ONE "policies: {p: {need: 1, groups: {b: $3}}}", "groups.b: b is not among"},
+    {TWO "policies: {p: {need: 1, groups: {a: $2}}}", "used twice, here and in members.b"},
+    {ONE "policies: {p: {need: 1, approvers: $3, expires: 90}}", "policies.p.expires"},
+};
+
+START_TEST(a_mistake_is_refused_with_its_place)
+{
+    struct command_error error = {0};
+
+    ck_assert_ptr_null(parse(bad_files[_i][0], &error));
+    assert_says(error.message, bad_files[_i][1]);
+}
+END_TEST
+
+/* ---- plans ---- */
+
+/* A capability for lease/issue below l/. */
+struct given {
+    const char *id, *member;
+    int approved, subject;
+    const char *parent; /* NULL: the root */
+    bool has_ended;
+    uint64_t n_leases;
+};
+
+#define BRANCH(name, of, first, now)                                                               \
+    .id = (name), .member = (of), .approved = (first), .subject = (now)
+#define A BRANCH("A", "a", 1, 1)
+#define B BRANCH("B", "b", 2, 2)
+#define BELOW(above, name, key) BRANCH(name, "", 0, key), .parent = (above)
+
+static const struct row {
+    const char *file;
+    struct given held[4];
+    const char *lost, *stolen;
+    const char *acts; /* as spell writes them; NULL: it is refused */
+    const char *said; /* in the refusal or the report */
+} rows[] = {
+    {TWO LOCKS, .acts = "+@a:l=1 +@b:l=2 "},
+    {TWO LOCKS, {{A}}, .acts = "+@b:l=2 "},
+    {TWO LOCKS, {{A}, {B}}, .acts = ""},
+    {ONE "shared: {prefix: l/, rights: lease/issue, leases_max: 5}",
+     {{BRANCH("@a:l", "a", 1, 1)}},
+     .acts = "-@a:l +@a:l.2=1 "},
+    /* Keys. The cluster remembers that 5 became 6. */
+    {ONE LOCKS HOME, {{BRANCH("A", "a", 1, 3)}}, .acts = "+@a:a=3 ", .said = "has rotated"},
+    {"members: {a: $5}\n" LOCKS, {{BRANCH("A", "a", 1, 6)}}, .acts = ""},
+    {"members: {a: $5, b: $6}\n" LOCKS, .said = "used twice"},
+    {ONE LOCKS, {{BRANCH("A", "a", 1, 3), .has_ended = true}}, .said = "former key"},
+    {ONE LOCKS, {{BRANCH("A", "a", 1, 3)}}, .lost = "a", .said = "former key"},
+    {ONE LOCKS, {{BRANCH("A", "a", 2, 3)}}, .said = "not the member's present key"},
+    {ONE LOCKS, {{BRANCH("A", "a", 2, 3)}}, .lost = "a", .acts = "A>a=1 "},
+    {ONE LOCKS, {{BRANCH("A", "a", 2, 3)}}, .stolen = "a", .acts = "-A! +@a:l=1 "},
+    {ONE LOCKS, {{A}}, .stolen = "a", .said = "need a new one"},
+    {ONE LOCKS, {{A}}, .stolen = "b", .said = "no such member"},
+    {"members: {c: $1}\n" LOCKS, {{A}}, .said = "cannot be renamed"},
+    /* Expulsions */
+    {ONE LOCKS, {{A}, {B}, {BELOW("B", "worker", 3)}}, .acts = "-B! ", .said = "\"worker\""},
+    {ONE LOCKS, {{A}, {B, .has_ended = true, .n_leases = 1}}, .acts = "-B! "},
+    {ONE LOCKS, {{A}, {B, .has_ended = true}}, .acts = ""},
+    {ONE "policies: {p: {need: 1, approvers: $2}}", {{B}}, .said = "belongs to the member b"},
+    {"members: {a: {key: $1, validators: [n1, n2, n4]}}", {{B}}, .acts = "-B! ", .said = "--id ID"},
+    {ONE "policies: {p: {need: 1, approvers: $2}}", {{B, .has_ended = true}}, .said = "member b"},
+    {TWO LOCKS, {{A}}, .acts = "+@b:l=2 ", .said = "\"admitted\": [\"b\"]"},
+    {TWO LOCKS, {{A}, {B, .has_ended = true}}, .acts = "+@b:l=2 ", .said = "REVOKED before (B)"},
+    /* Hand-overs */
+    {ONE LOCKS, {{BRANCH("A", "", 0, 1)}, {BRANCH("X", "", 0, 3)}}, .acts = "-X A>a=0 "},
+    {ONE LOCKS, {{A}, {BELOW("A", "w", 3)}, {BRANCH("X", "", 0, 3)}}, .acts = "X>a=0 -X "},
+    {TWO LOCKS, {{A}, {B}, {BELOW("B", "gift", 1)}}, .acts = "-gift "},
+    {TWO LOCKS,
+     {{A}, {B}, {BELOW("A", "v", 3)}, {BELOW("B", "w", 3)}},
+     .acts = "",
+     .said = "shared by a"},
+    {"members: {member-11: $1}\n" LOCKS, .acts = "+@member-11:l=1 ", .said = "made up"},
+    {ONE "shared: {prefix: '', rights: '*/*'}", .acts = "+@a:all=1 ", .said = "*/* on ALL NAMES"},
+    /* Warnings. There are four validators, and three of the T0 keys 4, 7, 8 and 9 must agree. */
+    {"members: {a: {key: $1, validators: [n1, n2]}}", .acts = "",
+     .said = "a has 2 of 4 validators"},
+    {"members: {a: {key: $1, t0_keys: [$7, $8]}}", .acts = "",
+     .said = "a has 2 of 4 T0 keys and can block"},
+    {"members: {a: {key: $1, t0_keys: [$7, $8, $9]}}", .acts = "",
+     .said = "a has 3 of 4 T0 keys and reaches"},
+    {ONE "shared: {prefix: l/, rights: lease/aquire}", .acts = "+@a:l=1 ", .said = "no built-in"},
+    {TWO, .acts = "", .said = "one has 2 of 4 validators"},
+    {"members: {a: {key: none, validators: n1, t0_keys: $4}, b: {key: none, validators: n2, "
+     "t0_keys: $7}, c: {key: none, validators: n3, t0_keys: $8}, d: {key: none, validators: n4, "
+     "t0_keys: $9}}",
+     .acts = "", .said = "\"warnings\": []"},
+    {ONE "shared: {prefix: l/, rights: '*/*'}", .acts = "+@a:l=1 ", .said = "with object/write"},
+    {ONE "shared: {prefix: l/, rights: lease/isue}", .acts = "+@a:l=1 ",
+     .said = "mean lease/issue"},
+    {ONE "policies: {p: {need: 2, approvers: [$1, {a: $3}], requesters: []}}",
+     .acts = "+@a:p.vote=1 +@a:p.vote.2=3 SchemaRegistered ", .said = "of a suffice alone"},
+};
+
+static struct snapshot snapshot_of(const struct row *row)
+{
+    struct snapshot snapshot = {
+        .space = "kernel",
+        .is_joint = true,
+        .electors = {.t0 = {.n = 4,
+                            .threshold = 3,
+                            .keys = {key_of(4), key_of(7), key_of(8), key_of(9)}},
+                     .n_validators = 4,
+                     .ids = {"n1", "n2", "n3", "n4"}},
+        .held = mem_new(N_ELEMENTS(row->held), sizeof(struct held)),
+        .rotations = mem_new(1, sizeof(struct held_rotation)),
+        .n_rotations = 1,
+    };
+
+    snapshot.rotations[0] = (struct held_rotation){key_of(5), key_of(6)};
+    for (const struct given *it = row->held;
+         it < row->held + N_ELEMENTS(row->held) && it->id != NULL; it++)
+        snapshot.held[snapshot.n_held++] =
+            (struct held){.id = it->id,
+                          .parent = it->parent != NULL ? it->parent : "root",
+                          .depth = it->parent != NULL ? 2 : 1,
+                          .terms = {"l/", "lease/issue", 0, 0},
+                          .subject = key_of(it->subject),
+                          .is_live = !it->has_ended,
+                          .n_leases = it->n_leases,
+                          .member = it->member,
+                          .approved_key = key_of(it->approved)};
+    snapshot_link(&snapshot);
+    return snapshot;
+}
+
+/* +ID=KEY grants, -ID revokes, -ID! also ends the leases, and ID>MEMBER=KEY assigns. */
+static void spell(const json_t *act, struct buf *text)
+{
+    const json_t *payload = json_object_get(act, "payload");
+    const char *type = json_text(act, "type"), *id = json_text(payload, "capability_id");
+    const char *key = json_text(payload, "subject");
+
+    if (text_eq(type, "CapabilityGranted"))
+        buf_printf(text, "+%s=%.1s ", id, key);
+    else if (text_eq(type, "CapabilityRevoked"))
+        buf_printf(text, "-%s%s ", id, json_u64(payload, "release_leases") != 0 ? "!" : "");
+    else if (text_eq(type, "MemberAssigned"))
+        buf_printf(text, "%s>%s=%.1s ", id, json_text(payload, "member"), key[0] != 0 ? key : "0");
+    else if (!text_eq(type, "KeyNamed"))
+        buf_printf(text, "%s ", type);
+}
+
+static void assert_report(const struct plan *plan, const struct row *row)
+{
+    json_t *report = plan_json(plan);
+    char *said = json_show(report, 0);
+    struct buf acts;
+
+    buf_init(&acts, KIB);
+    for (uint32_t i = 0; i < plan->acts.n; i++)
+        spell(json_array_get(json_object_get(report, "changes"), i), &acts);
+    ck_assert_pstr_eq(buf_str(&acts), row->acts);
+    assert_says(said, row->said != NULL ? row->said : "");
+    buf_release(&acts);
+    free(said);
+    json_decref(report);
+}
+
+START_TEST(a_file_and_a_namespace_give_these_acts)
+{
+    const struct row *row = &rows[_i];
+    const struct plan_options options = {.lost = {row->lost != NULL, {row->lost}},
+                                         .stolen = {row->stolen != NULL, {row->stolen}}};
+    struct snapshot snapshot = snapshot_of(row);
+    struct plan plan = {.snapshot = &snapshot, .options = &options};
+    struct charter *charter = parse(row->file, &plan.error);
+
+    ck_assert_msg(charter != NULL, "%s", plan.error.message);
+    plan.charter = charter;
+    if (plan_make(&plan))
+        assert_report(&plan, row);
+    else
+        assert_says(plan.error.message, row->acts == NULL ? row->said : "(no refusal)");
+    plan_release(&plan);
+    charter_destroy(&charter);
+    snapshot_release(&snapshot);
+}
+END_TEST
+
+/* Each of four grants to two members gets each of these prefixes. */
+START_TEST(an_export_changes_nothing)
+{
+    static const char *const prefixes[] = {"", "a/", "a/b/", "null/", "#\"\\:", "node/"};
+    static const struct row row = {.held = {{A},
+                                            {BRANCH("A2", "a", 1, 1)},
+                                            {BRANCH("N", "null", 2, 3)},
+                                            {BRANCH("N2", "null", 2, 3)}}};
+    static const struct plan_options options;
+    const size_t n = N_ELEMENTS(prefixes);
+    struct snapshot snapshot = snapshot_of(&row);
+
+    for (size_t choice = 0; choice < n * n * n * n; choice++) {
+        struct plan plan = {.snapshot = &snapshot, .options = &options};
+        struct charter *charter = NULL;
+        struct buf text;
+        for (size_t i = 0, rest = choice; i < snapshot.n_held; i++, rest /= n)
+            snapshot.held[i].terms = (struct terms){prefixes[rest % n], "*/*", i % 2, 0};
+        json_t *document = charter_export(&snapshot);
+        buf_init(&text, 64 * KIB);
+        charter_yaml(document, &text);
+        ck_assert_msg(charter_parse("c", buf_span(&text), &charter, &plan.error) == APM_OK, "%s",
+                      plan.error.message);
+        plan.charter = charter;
+        ck_assert_msg(plan_make(&plan) && plan.acts.n == 0, "%s", buf_str(&text));
+        plan_release(&plan);
+        charter_destroy(&charter);
+        buf_release(&text);
+        json_decref(document);
+    }
+    snapshot_release(&snapshot);
+}
+END_TEST
+
+/* ---- what signers see ---- */
+
+static void assert_shown(enum event_type type, const union event_payload *payload, const char *part)
+{
+    struct acts acts = {0};
+
+    acts_add(&acts, type, payload);
+    json_t *shown = acts_describe(&acts);
+    assert_says(json_text(json_array_get(shown, 0), "text"), part);
+    json_decref(shown);
+    acts_release(&acts);
+}
+
+START_TEST(nothing_is_hidden_from_a_signer)
+{
+    static const uint8_t hostile[] = {'a', '\n', 0x1b, 0xe2, 0x80, 0xae, 'b'};
+    const struct policy_form form = {.need = 1, .n = 1, .keys = {key_of(1)}};
+    struct definition *usual = NULL, *unusual = NULL;
+
+    assert_shown(EVENT_KeyNamed,
+                 &(union event_payload){.KeyNamed = {key_of(1), span_of(hostile, sizeof(hostile))}},
+                 "\"a\\n\\u001B\\u202Eb\"");
+    assert_shown(EVENT_KeyNamed, &(union event_payload){.KeyNamed = {key_of(1), log_text("\xff")}},
+                 "not UTF-8");
+    assert_shown(EVENT_CapabilityGranted,
+                 &(union event_payload){.CapabilityGranted = {.capability_id = log_text("@a:a"),
+                                                              .subject = key_of(1),
+                                                              .rights = {1, {log_text("a/b")}}}},
+                 "ALL NAMES");
+
+    /* A policy whose approvals anybody could use is not summed up like the usual one. */
+    ck_assert_int_eq(policy_form_build(&form, &usual, &(struct error_detail){""}), APM_OK);
+    json_t *json = definition_json(usual);
+    ck_assert_int_eq(
+        json_object_del(json_object_get(json_object_get(json, "steps"), "adjudication.Used"), "by"),
+        0);
+    ck_assert_int_eq(definition_of_json(json, NULL, &unusual, NULL), APM_OK);
+    assert_shown(
+        EVENT_SchemaRegistered,
+        &(union event_payload){.SchemaRegistered = {.resource = log_text("p/"),
+                                                    .definition = definition_bytes(unusual)}},
+        "adjudication.Used");
+    json_decref(json);
+    definition_free(usual);
+    definition_free(unusual);
+}
+END_TEST
+
+START_TEST(a_revocation_that_validators_would_reject_is_refused)
+{
+    const struct event_head without_schema = {.type = EVENT_CapabilityRevoked};
+    const union event_payload payload = {.CapabilityRevoked = {log_text("A"), 1}};
+    uint8_t bytes[256];
+    struct span event =
+        span_of(bytes, event_encode(&without_schema, &payload, bytes, sizeof(bytes)));
+    const struct hash hash = bundle_events_hash(&event, 1);
+    json_t *json = acts_to_json(&(struct acts){&event, 1});
+
+    ck_assert_int_eq(acts_from_json(json, &hash, &(struct acts){0}, NULL), APM_ERR_BAD_INPUT);
+    json_decref(json);
+}
+END_TEST
+
+UNIT_MAIN("plan", NULL, NULL, {
+    tcase_add_loop_test(tc, a_mistake_is_refused_with_its_place, 0, N_ELEMENTS(bad_files));
+    tcase_add_loop_test(tc, a_file_and_a_namespace_give_these_acts, 0, N_ELEMENTS(rows));
+    tcase_add_test(tc, an_export_changes_nothing);
+    tcase_add_test(tc, nothing_is_hidden_from_a_signer);
+    tcase_add_test(tc, a_revocation_that_validators_would_reject_is_refused);
+})
