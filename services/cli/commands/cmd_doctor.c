@@ -20,6 +20,7 @@ static void examine(struct doctor *doctor)
     doctor_backup(doctor);
     doctor_states(doctor);
     doctor_observations(doctor);
+    doctor_control(doctor);
     doctor_notices(doctor);
 }
 
@@ -33,6 +34,7 @@ int cmd_doctor(const struct invocation *invocation)
 
     struct doctor doctor = {.node = &node, .conf = conf, .findings = json_array()};
     examine(&doctor);
+    doctor_gateway(&doctor, invocation);
     if (say_is_json(invocation))
         output_json(doctor.findings);
     else

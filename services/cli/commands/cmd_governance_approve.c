@@ -62,6 +62,8 @@ int cmd_governance_approve(const struct invocation *invocation)
     if (err == APM_OK && !say_is_json(invocation))
         proposal_report_author(notice);
     const bool is_by_t0 = has_option(invocation, OPTION_approve_with) || invocation->n_args > 1;
+    if (err == APM_OK && is_by_t0)
+        err = proposal_review(invocation, notice->proposal, &error);
     if (err == APM_OK && !is_by_t0)
         note_if_t0_decides(invocation, notice->proposal);
     if (err == APM_OK)

@@ -27,7 +27,8 @@ static enum apm_err read_keys(const struct invocation *invocation, struct t0_set
 
 static bool is_encrypted_old_key(const struct invocation *invocation, const char *file)
 {
-    return !has_value(invocation, OPTION_t0_key, file) && keyfile_is_encrypted(file);
+    return !has_value(invocation, OPTION_t0_key, file) &&
+           key_file_protection(file) == KEYFILE_ENCRYPTED;
 }
 
 /* One of the approving keys that is replaced, and encrypted. NULL: there is none. */

@@ -1,20 +1,8 @@
 #include <unistd.h>
 
-#include "common/platform/json/canonical_json.h"
 #include "services/cli/governance/board_client.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/recovery.h"
-
-static enum apm_err save(const struct proposal *proposal, const char *path,
-                         struct command_error *error)
-{
-    struct error_detail detail = {""};
-    json_t *json = proposal_to_json(proposal);
-    enum apm_err err = json_write_file(path, json, 0644, &detail);
-
-    json_decref(json);
-    return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
-}
 
 /* A file is shown without asking anybody: it may be on a machine without a network. */
 static int show_file(const struct invocation *invocation)
@@ -48,7 +36,7 @@ int cmd_governance_show(const struct invocation *invocation)
     if (err == APM_OK)
         err = board_find(board, invocation->args[0], &notice, &error);
     if (err == APM_OK && output != NULL)
-        err = save(notice->proposal, output, &error);
+        err = proposal_save(notice->proposal, output, &error);
     if (err == APM_OK)
         proposal_report_notice(invocation, board, notice, output);
     board_destroy(&board);

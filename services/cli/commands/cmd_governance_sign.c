@@ -44,7 +44,8 @@ static enum apm_err sign(const struct invocation *invocation, struct proposal *p
     sign_pair_wipe(&pair);
     if (err != APM_OK) {
         (void)command_fail(error, err, "%s: %s", file, detail.text);
-        command_hint(error, "`apm2 governance show FILE` says what it is about");
+        if (err != APM_ERR_KEY_FILE)
+            command_hint(error, "`apm2 governance show FILE` says what it is about");
         return err;
     }
     if (proposal_brings_t0_key(proposal, &pair.public_key))
@@ -77,6 +78,8 @@ int cmd_governance_sign(const struct invocation *invocation)
     enum apm_err err = proposal_read(path, &proposal, &detail);
     if (err != APM_OK)
         (void)command_fail(&error, err, "%s", detail.text);
+    if (err == APM_OK)
+        err = proposal_review(invocation, proposal, &error);
     if (err == APM_OK)
         err = sign(invocation, proposal, &error);
     if (err == APM_OK)

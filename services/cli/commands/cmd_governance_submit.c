@@ -1,8 +1,13 @@
 #include <unistd.h>
 
+#include "common/platform/governance/change.h"
+#include "services/cli/cluster/known_members.h"
+#include "services/cli/governance/acts_submit.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/survivors.h"
 #include "services/cli/submit/submit_session.h"
+
+#define OTHER_CLUSTER "the proposal is for another cluster: choose it with --cluster"
 
 /* Or the beginning of one; anything else is a file's name, if a mistyped one. */
 static bool is_id(const char *text)
@@ -17,8 +22,7 @@ static enum apm_err put_together(const struct board *board, const struct proposa
     struct error_detail detail = {""};
 
     if (!hash_eq(&file->chain, &board->chain))
-        return command_fail(error, APM_ERR_BAD_INPUT,
-                            "the proposal is for another cluster: choose it with --cluster");
+        return command_fail(error, APM_ERR_BAD_INPUT, OTHER_CLUSTER);
     enum apm_err err = proposal_check_time(file, electors_now_ms(&board->electors), &detail);
     if (err == APM_OK)
         err = proposal_again(file, &board->electors, ret_whole, &detail);
@@ -31,6 +35,21 @@ static enum apm_err put_together(const struct board *board, const struct proposa
     return APM_OK;
 }
 
+static enum apm_err check_chain(const struct invocation *invocation, const struct proposal *file,
+                                struct command_error *error)
+{
+    struct known_members *known = NULL;
+    struct cluster cluster;
+    enum apm_err err = cluster_open(invocation, &cluster, error);
+
+    if (err == APM_OK)
+        err = known_members_read(&cluster, &known, error);
+    if (err == APM_OK && !hash_eq(&file->chain, &known->genesis->chain))
+        err = command_fail(error, APM_ERR_BAD_INPUT, OTHER_CLUSTER);
+    known_members_destroy(&known);
+    return err;
+}
+
 /* A client cannot see the nodes' proposals, so the file must have all approvals. The node that gets
  * the change guards the quorum. */
 static int submit_as_client(const struct invocation *invocation, const struct proposal *file)
@@ -38,14 +57,20 @@ static int submit_as_client(const struct invocation *invocation, const struct pr
     const struct support support = proposal_support(file);
     struct command_error error = {0};
 
+    if (check_chain(invocation, file, &error) != APM_OK)
+        return say_error(invocation, &error);
     if (!support_suffices(&support)) {
-        (void)command_fail(
-            &error, APM_ERR_REJECTED,
-            "%s lacks approvals, and only a node's host can add those that the nodes know",
-            invocation->args[0]);
+        char count[CHANGE_TEXT_BYTES];
+        support_text(file, count);
+        (void)command_fail(&error, APM_ERR_REJECTED,
+                           "%s lacks approvals, and only a node's host can add those that the "
+                           "nodes know; so far %s have signed",
+                           invocation->args[0], count);
         command_hint(&error, "apm2 governance show %s", invocation->args[0]);
         return say_error(invocation, &error);
     }
+    if (file->acts.n > 0)
+        return acts_submit(invocation, file);
     return submit_one_event(invocation, event_info(file->event.type)->name, proposal_payload(file));
 }
 
@@ -58,6 +83,26 @@ static bool is_client(const struct invocation *invocation)
            cluster.nodes[0].run_dir[0] == 0;
 }
 
+static enum apm_err merge_copy(const char *path, struct proposal *first,
+                               struct command_error *error)
+{
+    struct error_detail detail = {""};
+    struct proposal *copy = NULL;
+    enum apm_err err = proposal_read(path, &copy, &detail);
+
+    if (err != APM_OK)
+        return command_fail(error, err, "%s", detail.text);
+    if (hash_eq(&copy->content, &first->content))
+        proposal_merge(first, copy);
+    else
+        err = command_fail(
+            error, APM_ERR_BAD_INPUT,
+            "%s: this is another proposal than the first file's; all must sign copies of one file",
+            path);
+    proposal_destroy(&copy);
+    return err;
+}
+
 static int submit_file(const struct invocation *invocation, const char *path)
 {
     struct command_error error = {0};
@@ -68,6 +113,8 @@ static int submit_file(const struct invocation *invocation, const char *path)
     enum apm_err err = proposal_read(path, &file, &detail);
     if (err != APM_OK)
         (void)command_fail(&error, err, "%s", detail.text);
+    for (uint32_t i = 1; err == APM_OK && i < invocation->n_args; i++)
+        err = merge_copy(invocation->args[i], file, &error);
     /* A validator submits a new root itself, and needs no actor's key for that. */
     if (err == APM_OK && is_client(invocation) && file->event.type != EVENT_NamespaceRootReplaced) {
         int code = submit_as_client(invocation, file);
@@ -109,9 +156,12 @@ static int submit_known(const struct invocation *invocation, const char *id)
 int cmd_governance_submit(const struct invocation *invocation)
 {
     const char *what = invocation->args[0];
+    const bool is_known = access(what, F_OK) != 0 && is_id(what);
 
+    if (invocation->n_args > 1 && (is_known || recovery_is_file(what)))
+        return say_usage(invocation, "%s: unexpected; only the files of a proposal can be merged",
+                         invocation->args[1]);
     if (recovery_is_file(what))
         return survivors_submit_file(invocation, what);
-    return access(what, F_OK) != 0 && is_id(what) ? submit_known(invocation, what)
-                                                  : submit_file(invocation, what);
+    return is_known ? submit_known(invocation, what) : submit_file(invocation, what);
 }

@@ -47,6 +47,7 @@ void doctor_print(const struct invocation *invocation, const json_t *findings);
 
 void doctor_clock(struct doctor *doctor);
 void doctor_block_time(struct doctor *doctor);
+void doctor_gateway(struct doctor *doctor, const struct invocation *invocation);
 void doctor_limits(struct doctor *doctor);
 void doctor_disk(struct doctor *doctor);
 void doctor_versions(struct doctor *doctor); /* finds out is_running */
@@ -60,6 +61,7 @@ void doctor_pruning(struct doctor *doctor, const struct db_console_setup *setup)
 void doctor_backup(struct doctor *doctor);
 void doctor_states(struct doctor *doctor);
 void doctor_observations(struct doctor *doctor);
+void doctor_control(struct doctor *doctor);
 void doctor_notices(struct doctor *doctor);
 
 #endif

@@ -132,8 +132,12 @@ static enum apm_err put(const struct invocation *invocation, const struct propos
         .key = log_text(id.text),
         .payload = buf_span(&bytes),
     };
-    err = err != APM_OK ? command_fail(error, err, "the proposal is too large")
-                        : put_twice(invocation, observation, ret_places, error);
+    err =
+        err != APM_OK
+            ? command_fail(error, err,
+                           "the proposal is too large for the nodes to collect its approvals: "
+                           "submit the signed files together, as in `apm2 governance submit A B C`")
+            : put_twice(invocation, observation, ret_places, error);
     buf_release(&bytes);
     return err;
 }

@@ -6,7 +6,12 @@
 #include "common/platform/keys/card.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/event/outcome.h"
+#include "common/pure/governance/parameter.h"
+#include "common/pure/governance/room.h"
+#include "common/pure/governance/rules.h"
 #include "services/cli/cluster/ask.h"
+#include "services/cli/governance/acts_submit.h"
 #include "services/cli/governance/new_root.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/raise_limit.h"
@@ -46,8 +51,9 @@ static enum apm_err sign_with(const struct invocation *invocation, const char *f
     if (err == APM_OK)
         return APM_OK;
     (void)command_fail(error, err, "%s: %s", file, detail.text);
-    command_hint(error, "a development cluster has its T0 keys in its folder t0; validators "
-                        "approve with `apm2 governance approve`");
+    if (err != APM_ERR_KEY_FILE)
+        command_hint(error, "a development cluster has its T0 keys in its folder t0; validators "
+                            "approve with `apm2 governance approve`");
     return err;
 }
 
@@ -92,15 +98,26 @@ static enum apm_err make(const struct board *board, const char *type, json_t *pa
     return APM_OK;
 }
 
+enum apm_err decide_read_ttl(const struct invocation *invocation, uint64_t *ret_ttl_ms,
+                             struct command_error *ret_error)
+{
+    uint64_t ttl_ms = PROPOSAL_TTL_MS;
+
+    if (parse_ms(invocation, OPTION_ttl, &ttl_ms, ret_error) != APM_OK)
+        return ret_error->err;
+    if (ttl_ms < PROPOSAL_TTL_MIN_MS || ttl_ms >= APPROVAL_LIFE_MAX_MS)
+        return command_fail(ret_error, APM_ERR_USAGE,
+                            "--ttl: must be at least 1s, and below 30 days (720h)");
+    *ret_ttl_ms = ttl_ms;
+    return APM_OK;
+}
+
 static enum apm_err propose(const struct invocation *invocation, const char *type, json_t *payload,
                             struct proposal **ret_proposal, struct command_error *error)
 {
     struct board *board = NULL;
-    uint64_t ttl_ms = PROPOSAL_TTL_MS;
-    enum apm_err err = parse_ms(invocation, OPTION_ttl, &ttl_ms, error);
-    if (err == APM_OK && (ttl_ms < PROPOSAL_TTL_MIN_MS || ttl_ms >= APPROVAL_LIFE_MAX_MS))
-        err = command_fail(error, APM_ERR_USAGE,
-                           "--ttl: must be at least 1s, and below 30 days (720h)");
+    uint64_t ttl_ms = 0;
+    enum apm_err err = decide_read_ttl(invocation, &ttl_ms, error);
     if (err == APM_OK)
         err = board_read(invocation, &board, error);
     if (err != APM_OK)
@@ -206,6 +223,54 @@ static enum apm_err check_limit(const struct invocation *invocation, const json_
     return err;
 }
 
+/* Validators of older rules would only call such an assignment malformed. */
+static enum apm_err check_rules_for(const json_t *body, const char *assignment,
+                                    struct command_error *error)
+{
+    const unsigned long long rules = json_u64(json_object_get(body, "parameters"), "rules_version");
+    const struct span text = span_of(assignment, strlen(assignment));
+    unsigned int needed = parameter_revisions(text) != 0 ? RULES_CHOSEN_REVISIONS : 0;
+    struct limit_choice choice;
+
+    if (room_parse(text) != 0 ||
+        (limit_parse(text, &choice) && choice.value > limit_highest(choice.limit, rules)))
+        needed = RULES_ROOM;
+    if (rules >= needed)
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_REJECTED,
+                       "%s needs version %u of the rules, and this cluster follows version %llu; "
+                       "upgrade all nodes and change the rules first",
+                       assignment, needed, rules);
+    command_hint(error, "apm2 governance set-parameter rules_version=%u", needed);
+    return APM_ERR_REJECTED;
+}
+
+static enum apm_err check_room_rises(const json_t *body, const char *assignment,
+                                     struct command_error *error)
+{
+    const uint32_t mib = room_parse(span_of(assignment, strlen(assignment)));
+
+    if (mib == 0 || mib >= raise_limit_room(body))
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_REJECTED,
+                       "LIMIT_LOWERED: the room is %u MiB, and can only be raised; room that is "
+                       "not used takes no memory",
+                       raise_limit_room(body));
+    command_hint(error, "to restrict an actor, grant it a capability with --leases-max");
+    return APM_ERR_REJECTED;
+}
+
+/* After a small raise, one number can be both a token and the number of a later record. */
+static void warn_of_short_tokens(const char *assignment)
+{
+    if (parameter_revisions(span_of(assignment, strlen(assignment))) != 0)
+        (void)fprintf(stderr,
+                      "apm2: warning: after %s, tokens differ from record numbers, and APM2's "
+                      "clients up to 0.3.0 confuse the two. If such clients look up or prove "
+                      "records by number, upgrade them, or set " PARAMETER_RAISE_REVISIONS "\n",
+                      assignment);
+}
+
 int decide_parameter(const struct invocation *invocation, const char *assignment)
 {
     struct command_error error = {0};
@@ -215,12 +280,17 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
     if (ask_when_loaded(invocation, "parameters", &body, &error) != APM_OK)
         return say_error(invocation, &error);
     json_int_t number = (json_int_t)json_u64(body, "changes") + 1;
-    enum apm_err err = check_limit(invocation, body, assignment, &error);
+    enum apm_err err = check_rules_for(body, assignment, &error);
+    if (err == APM_OK)
+        err = check_room_rises(body, assignment, &error);
+    if (err == APM_OK)
+        err = check_limit(invocation, body, assignment, &error);
     if (err == APM_OK && !say_is_json(invocation))
         note_if_in_force(json_object_get(body, "parameters"), assignment);
     json_decref(body);
     if (err != APM_OK)
         return say_error(invocation, &error);
+    warn_of_short_tokens(assignment);
     return decide_propose(invocation, "ParameterChanged",
                           json_pack("{s:s, s:I}", "assignment", assignment, "number", number),
                           &is_made);
@@ -310,6 +380,8 @@ static enum apm_err check_room(const struct invocation *invocation, const struct
     struct board *board = NULL;
     enum apm_err err = board_read(invocation, &board, error);
 
+    if (err == APM_OK && proposal->acts.n > 0 && board_is_over(board, proposal))
+        err = acts_refuse(proposal, OUTCOME_ROOT_CHANGED, error);
     if (err == APM_OK && board_notice(board, &proposal->content) == NULL &&
         !notices_have_room(board, board->asked, electors_now_ms(&board->electors))) {
         err = command_fail(error, APM_ERR_REJECTED,
@@ -422,6 +494,9 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
     struct board_places places;
     enum proposal_state state = support_suffices(&support) ? PROPOSAL_APPROVED : PROPOSAL_OPEN;
 
+    /* Acts may be too large for the board, and need it only to collect approvals. */
+    if (state == PROPOSAL_APPROVED && proposal->acts.n > 0)
+        return acts_submit(invocation, proposal);
     if (state == PROPOSAL_OPEN && check_room(invocation, proposal, &error) != APM_OK)
         return say_error(invocation, &error);
     if (check_before_posting(invocation, proposal, &error) != APM_OK ||
@@ -437,6 +512,8 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
         return report_rest(invocation, proposal, state);
     if (proposal->event.type == EVENT_NamespaceRootReplaced)
         return bring_root(invocation, proposal);
+    if (proposal->acts.n > 0)
+        return acts_submit(invocation, proposal);
     if (!has_actor_key(invocation)) {
         (void)command_fail(&error, APM_ERR_USAGE,
                            "approved by all who must, but not in force: any actor's key can bring "

@@ -18,6 +18,10 @@ int decide_propose(const struct invocation *invocation, const char *type, json_t
 /* The same for an assignment, as in "reads_open=0": the next change of the parameters. */
 int decide_parameter(const struct invocation *invocation, const char *assignment);
 
+/* How long a new proposal stays open: --ttl, or a week. */
+WARN_UNUSED enum apm_err decide_read_ttl(const struct invocation *invocation, uint64_t *ret_ttl_ms,
+                                         struct command_error *ret_error);
+
 /* Signs with the T0 keys of --approve-with: its own value, and the arguments from `first` on. */
 WARN_UNUSED enum apm_err decide_approve_with(const struct invocation *invocation, uint32_t first,
                                              struct proposal *proposal,

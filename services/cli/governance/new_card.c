@@ -4,6 +4,7 @@
 
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/keys/keygen.h"
+#include "common/platform/keys/ssh_agent.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/governance/board_client.h"
@@ -40,7 +41,7 @@ enum apm_err new_card_read_key(const char *key_file, const struct card *card,
     enum apm_err err = key_file_read(key_file, ret_pair, &detail);
     if (err != APM_OK)
         return command_fail(ret_error, err, "%s", detail.text);
-    if (key_eq(&ret_pair->public_key, &card->key))
+    if (sign_pair_has_secret(ret_pair) && key_eq(&ret_pair->public_key, &card->key))
         return APM_OK;
     sign_pair_wipe(ret_pair);
     return command_fail(ret_error, APM_ERR_KEY_FILE, "%s is not the key of the card beside it",

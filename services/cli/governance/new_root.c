@@ -1,21 +1,23 @@
 #include "services/cli/governance/new_root.h"
 
+#include "common/platform/governance/change.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/buf.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/approval.h"
+#include "common/pure/event/joint.h"
 #include "services/cli/cluster/ask.h"
+#include "services/cli/line/key_file.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/submit/actor_key.h"
 
 #define IDS_BYTES_MAX 200u
 
-enum apm_err new_root_check_rules(const struct invocation *invocation,
-                                  struct command_error *ret_error)
+static enum apm_err check_rules(const struct invocation *invocation, const char *what,
+                                unsigned long long needed, struct command_error *ret_error)
 {
-    const unsigned long long needed = event_rules(EVENT_NamespaceRootReplaced);
     json_t *body = NULL;
     enum apm_err err = ask_when_loaded(invocation, "parameters", &body, ret_error);
     const unsigned long long rules = json_u64(json_object_get(body, "parameters"), "rules_version");
@@ -24,13 +26,34 @@ enum apm_err new_root_check_rules(const struct invocation *invocation,
     if (err != APM_OK || rules >= needed)
         return err;
     (void)command_fail(ret_error, APM_ERR_REJECTED,
-                       "replacing a root needs version %llu of the rules, but version %llu is in "
+                       "%s needs version %llu of the rules, but version %llu is in "
                        "force. Upgrade the validators, and have them approve the new rules with "
                        "any actor's key as --key. If no actor's key is left, T0 brings the new "
                        "rules with `apm2 consensus recover`",
-                       needed, rules);
+                       what, needed, rules);
     command_hint(ret_error, "apm2 governance set-parameter rules_version=%llu", needed);
     return APM_ERR_REJECTED;
+}
+
+enum apm_err new_root_check_rules(const struct invocation *invocation,
+                                  struct command_error *ret_error)
+{
+    return check_rules(invocation, "replacing a root", event_rules(EVENT_NamespaceRootReplaced),
+                       ret_error);
+}
+
+enum apm_err new_root_read_grantee(const struct invocation *invocation, struct key *ret_key,
+                                   struct command_error *ret_error)
+{
+    const char *text = invocation->option[OPTION_grantee];
+
+    if (key_file_check_root(invocation, OPTION_grantee, ret_error) != APM_OK)
+        return ret_error->err;
+    if (!key_file_means_t0(text))
+        return actor_key_read(text, "--grantee", ret_key, ret_error);
+    *ret_key = joint_root_key;
+    return check_rules(invocation, "a joint namespace", event_rules(EVENT_RootActsApproved),
+                       ret_error);
 }
 
 static enum apm_err refuse_choice(const json_t *rows, const char *space, const char *id,
@@ -122,7 +145,7 @@ int new_root_report(const struct invocation *invocation, const struct proposal *
                    asked->capability_id.data);
     if (new_root_find(invocation, space, id, &root, &error) != APM_OK)
         return say_error(invocation, &error);
-    actor_key_text(&root.owner, owner);
+    change_owner_text(&root.owner, owner);
     if (!key_eq(&root.owner, &asked->owner)) {
         (void)command_fail(&error, APM_ERR_REJECTED,
                            "another change came first: %s holds the root now", owner);
@@ -130,8 +153,11 @@ int new_root_report(const struct invocation *invocation, const struct proposal *
     }
     if (!say_is_json(invocation)) {
         (void)printf("the root \"%s\" of namespace %s now belongs to %s\n", id, space, owner);
+        if (key_eq(&root.owner, &joint_root_key))
+            (void)printf("next, so that its members can delegate:\n    apm2 namespace plan FILE\n");
         return 0;
     }
+    actor_key_text(&root.owner, owner);
     json_t *json =
         json_pack("{s:s, s:s, s:s, s:s, s:s}", "type", "NamespaceRootReplaced", "outcome",
                   "APPLIED", "namespace", space, "capability_id", id, "owner", owner);

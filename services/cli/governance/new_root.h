@@ -19,6 +19,11 @@ struct root_summary {
 WARN_UNUSED enum apm_err new_root_check_rules(const struct invocation *invocation,
                                               struct command_error *ret_error);
 
+/* --grantee, which may be "t0" if the rules in force have joint namespaces. */
+WARN_UNUSED enum apm_err new_root_read_grantee(const struct invocation *invocation,
+                                               struct key *ret_key,
+                                               struct command_error *ret_error);
+
 /* The root with this id. Without an id, the namespace must have only one. */
 WARN_UNUSED enum apm_err new_root_find(const struct invocation *invocation, const char *space,
                                        const char *id, struct root_summary *ret_root,

@@ -1,10 +1,13 @@
 #include "services/cli/governance/proposal_report.h"
 
+#include "common/platform/json/canonical_json.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
+#include "services/cli/governance/acts_text.h"
 #include "services/cli/governance/replacement.h"
+#include "services/cli/line/confirm.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 
@@ -53,7 +56,7 @@ static void print_new_keys(const struct proposal *proposal)
     }
 }
 
-static void print_next(const struct proposal *proposal, const char *file)
+void proposal_report_next(const struct proposal *proposal, const char *file)
 {
     struct support support = proposal_support(proposal);
     char id[13];
@@ -130,6 +133,8 @@ static json_t *report_json(const struct proposal *proposal)
 
     change_text(proposal, change);
     (void)json_object_set_new(json, "change", json_string(change));
+    if (proposal->acts.n > 0)
+        (void)json_object_set_new(json, "changes", acts_describe(&proposal->acts));
     (void)json_object_set_new(json, "is_approved", json_boolean(support_suffices(&count)));
     return json;
 }
@@ -144,6 +149,7 @@ static void print_fields(const struct proposal *proposal)
     print_field("proposal", "%s", hash_to_text(&proposal->content).text);
     print_field("chain id", "%s", hash_to_text(&proposal->chain).text);
     print_wrapped("change", change);
+    acts_print(&proposal->acts, NULL);
     print_field("expires", "%s", expiry);
     print_field("approvals", "%s", support);
     print_approvals(proposal);
@@ -162,7 +168,29 @@ void proposal_report(const struct invocation *invocation, const struct proposal 
     print_fields(proposal);
     if (file != NULL)
         print_doubt(proposal);
-    print_next(proposal, file);
+    proposal_report_next(proposal, file);
+}
+
+enum apm_err proposal_save(const struct proposal *proposal, const char *path,
+                           struct command_error *ret_error)
+{
+    struct error_detail detail = {""};
+    json_t *json = proposal_to_json(proposal);
+    enum apm_err err = json_write_file(path, json, 0644, &detail);
+
+    json_decref(json);
+    return err == APM_OK ? err : command_fail(ret_error, err, "%s", detail.text);
+}
+
+enum apm_err proposal_review(const struct invocation *invocation, const struct proposal *proposal,
+                             struct command_error *ret_error)
+{
+    if (proposal->acts.n == 0 || has_option(invocation, OPTION_yes) || say_is_json(invocation) ||
+        !confirm_has_person(invocation))
+        return APM_OK;
+    print_fields(proposal);
+    (void)fflush(stdout);
+    return confirm(invocation, "your signature approves all these acts", ret_error);
 }
 
 void proposal_report_notice(const struct invocation *invocation, const struct board *board,
@@ -188,7 +216,7 @@ void proposal_report_notice(const struct invocation *invocation, const struct bo
         return;
     }
     proposal_report_author(notice);
-    print_next(notice->proposal, file);
+    proposal_report_next(notice->proposal, file);
     if (file == NULL && board_is_stuck(board, notice))
         proposal_report_stuck(notice->proposal, notice->refusal);
 }

@@ -15,6 +15,15 @@ void proposal_report(const struct invocation *invocation, const struct proposal 
 /* The same with what only the nodes know of it. */
 void proposal_report_notice(const struct invocation *invocation, const struct board *board,
                             const struct notice *notice, const char *file);
+/* Writes the file that signers get. It refuses to replace one. */
+WARN_UNUSED enum apm_err proposal_save(const struct proposal *proposal, const char *path,
+                                       struct command_error *ret_error);
+/* Only what to type next. */
+void proposal_report_next(const struct proposal *proposal, const char *file);
+/* Before a signature: shows a joint root's acts to a person at a terminal, and asks. */
+WARN_UNUSED enum apm_err proposal_review(const struct invocation *invocation,
+                                         const struct proposal *proposal,
+                                         struct command_error *ret_error);
 /* Warns on stderr if it replaces the card of another validator than the one that proposed it. */
 void proposal_report_author(const struct notice *notice);
 /* Enough have approved it, and nobody has brought it to the cluster: the last may have been

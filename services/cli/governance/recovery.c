@@ -3,6 +3,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "common/platform/keys/ssh_agent.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/cert/recovery_expiry.h"
@@ -26,9 +27,11 @@ static enum apm_err recovery_sign(struct recovery_plan *plan, const struct sign_
         i++;
     if (i == plan->t0.n)
         return explain(ret_detail, APM_ERR_DENIED, "not a T0 key of this cluster");
-    (void)crypto_sign_detached(recovery->sigs[i].b, NULL, statement, size, pair->secret);
-    recovery->signers |= UINT64_C(1) << i;
-    return APM_OK;
+    const enum apm_err err =
+        sign_pair_sign(pair, span_of(statement, size), &recovery->sigs[i], ret_detail);
+    if (err == APM_OK)
+        recovery->signers |= UINT64_C(1) << i;
+    return err;
 }
 
 static enum apm_err sign_with(const char *file, struct recovery_plan *plan,
