@@ -27,7 +27,8 @@ enum apm2_approval_verb {
     APM2_APPROVAL_POLICIES, /* {"policies": [...]}, with their voters and pending changes */
 };
 
-/* python/apm2/_library.py repeats this struct. */
+/* python/apm2/_library.py repeats this struct. Older packages use newer libraries, so it cannot
+ * grow. */
 struct apm2_approval_task {
     enum apm2_approval_verb verb;
     const char *space;   /* NULL: the session's */
@@ -44,8 +45,18 @@ struct apm2_approval_task {
      * one that is `bound` to its content. */
     const char *digest;
     bool includes_ended; /* LIST: also those that are neither pending nor approved */
+    /* LIST: also those that are only left in the ledger. GET always looks there for one that is
+     * gone. */
+    bool includes_history;
+    uint32_t since_s;    /* of those, only the ones that ended at most so long ago; 0: all */
     uint64_t timeout_ms; /* for the whole call; 0: 30 s */
 };
+
+/* `since_s` for a time in milliseconds, rounded up. */
+static inline uint32_t apm2_approval_since_s(uint64_t ms)
+{
+    return ms / 1000 < UINT32_MAX ? (uint32_t)((ms + 999) / 1000) : UINT32_MAX;
+}
 
 /* apm2_call_json gives the approval, or {"approvals": [...]} for LIST. After a write it has
  * "seq", the number of the write's record, unless that is unknown. Besides the outcomes of steps,

@@ -3,6 +3,7 @@
 
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
+#include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 #include "common/pure/base/utf8.h"
 
@@ -58,14 +59,25 @@ static void print(const json_t *body)
         free(id);
     }
     buf_release(&summary);
+    if (json_flag(body, "history_pruned"))
+        (void)fputs("apm2: note: older requests may be missing, because their history is pruned\n",
+                    stderr);
 }
 
 int cmd_approval_list(const struct invocation *invocation)
 {
-    const struct apm2_approval_task task = {.verb = APM2_APPROVAL_LIST,
-                                            .policy = invocation->option[OPTION_policy],
-                                            .includes_ended = has_option(invocation, OPTION_all) ||
-                                                              has_option(invocation, OPTION_state)};
+    struct command_error error = {0};
+    uint64_t since_ms = 0;
+    struct apm2_approval_task task = {.verb = APM2_APPROVAL_LIST,
+                                      .policy = invocation->option[OPTION_policy],
+                                      .includes_ended = has_option(invocation, OPTION_all) ||
+                                                        has_option(invocation, OPTION_state)};
 
+    task.includes_history = has_option(invocation, OPTION_history);
+    if (!task.includes_history && has_option(invocation, OPTION_since))
+        return say_usage(invocation, "--since goes with --history");
+    if (parse_ms(invocation, OPTION_since, &since_ms, &error) != APM_OK)
+        return say_error(invocation, &error);
+    task.since_s = apm2_approval_since_s(since_ms);
     return approval_read_command(invocation, task, print);
 }

@@ -14,26 +14,70 @@
 
 #define READ_MS 4000u
 
-static void take_record(json_t *all, struct span bytes, const struct apm2_object *request,
-                        uint64_t offset)
+static void take_vote(struct approval_ballots *ballots, const struct key *signer,
+                      struct span payload)
 {
-    struct wire_stream_record record;
     struct step_envelope envelope;
-    struct wire_event event;
 
-    if (wire_decode_as(WIRE_stream_record, bytes, &record) != WIRE_OK ||
-        record.code != OUTCOME_APPLIED || offset + record.position >= request->revision ||
-        wire_decode_as(WIRE_event, record.event, &event) != WIRE_OK ||
-        step_envelope_decode(event.payload, &envelope).verdict != PAYLOAD_OK ||
+    if (step_envelope_decode(payload, &envelope).verdict != PAYLOAD_OK ||
         envelope.vote == STEP_VOTE_NONE)
         return;
     const struct span reason = value_member(step_data(&envelope), "reason");
-    json_t *key = json_of_hex(record.actor.b, sizeof(record.actor.b));
+    json_t *key = json_of_hex(signer->b, sizeof(signer->b));
     json_t *ballot = json_pack(
         "{s:o, s:s, s:o*}", "key", key, "vote", step_vote_name(envelope.vote), "reason",
         reason.size > 0 && value_kind(reason) == READER_STR ? json_of_value(reason) : NULL);
-    (void)json_object_set(all, json_string_value(key), ballot);
-    (void)json_object_set_new(all, "last", ballot);
+    (void)json_object_set(ballots->all, json_string_value(key), ballot);
+    (void)json_object_set_new(ballots->all, "last", ballot);
+    ballots->unseated = ballot;
+}
+
+/* A single vote is the new one, also if a change of the policy has just voided the earlier ones. */
+static uint64_t added_bits(uint64_t before, uint64_t after)
+{
+    return __builtin_popcountll(after) == 1 ? after : after & ~before;
+}
+
+static void seat_ballot(struct approval_ballots *ballots,
+                        const struct payload_ObjectStepped *result)
+{
+    const char *vote = json_string_value(json_object_get(ballots->unseated, "vote"));
+    uint64_t bits = ballots->yes & ~result->yes;
+
+    if (strcmp(vote, "yes") == 0)
+        bits = added_bits(ballots->yes, result->yes);
+    else if (strcmp(vote, "no") == 0)
+        bits = added_bits(ballots->no, result->no);
+    if (__builtin_popcountll(bits) != 1)
+        return;
+    json_t **place = &ballots->of_seat[__builtin_ctzll(bits)];
+    json_decref(*place);
+    *place = json_incref(ballots->unseated);
+    (void)json_object_set_new(*place, "version", json_integer((json_int_t)result->votes_version));
+}
+
+static void take_record(struct approval_ballots *ballots, struct span bytes,
+                        const struct apm2_object *request, uint64_t offset)
+{
+    struct wire_stream_record record;
+    union event_payload payload;
+    struct wire_event event;
+
+    if (wire_decode_as(WIRE_stream_record, bytes, &record) != WIRE_OK ||
+        record.code != OUTCOME_APPLIED ||
+        wire_decode_as(WIRE_event, record.event, &event) != WIRE_OK)
+        return;
+    const enum event_type type = event_type_of(event.type);
+    if (type != EVENT_ObjectStepped && type != EVENT_ObjectLapsed) {
+        if (offset + record.position < request->revision)
+            take_vote(ballots, &record.actor, event.payload);
+    } else if (event_payload_decode(type, event.payload, &payload).verdict == PAYLOAD_OK) {
+        if (ballots->unseated != NULL)
+            seat_ballot(ballots, &payload.ObjectStepped);
+        ballots->unseated = NULL;
+        ballots->yes = payload.ObjectStepped.yes;
+        ballots->no = payload.ObjectStepped.no;
+    }
 }
 
 static struct subscription *subscribe(struct task *owner, const char *space,
@@ -42,6 +86,7 @@ static struct subscription *subscribe(struct task *owner, const char *space,
     struct subscription_plan plan = {
         .kind = STREAM_RECORDS,
         .from = {.epoch = owner->engine->cluster->epoch, .next = request->created_revision - 1},
+        .start = START_AT_TOKEN,
         .skips_pruned = true,
         .end = UINT64_MAX,
         .lag_max_ms = APM2_FOREVER};
@@ -69,11 +114,12 @@ bool approval_ballots_read(struct approval_ballots *ballots, struct task *owner,
     while (subscription_take(subscription, &item)) {
         if (item.cursor.offset + item.cursor.next == request->created_revision)
             ballots->has_first = true;
-        take_record(ballots->all, span_of(item.bytes, item.size), request, item.cursor.offset);
+        take_record(ballots, span_of(item.bytes, item.size), request, item.cursor.offset);
         taken_item_release(&item);
     }
-    const bool is_complete =
-        subscription->has_begun && subscription_revision(subscription) >= request->revision;
+    const bool is_complete = subscription->has_begun &&
+                             subscription_revision(subscription) >= request->revision &&
+                             ballots->unseated == NULL;
     if (!is_complete && !subscription_has_failed(subscription) && now_ms < ballots->until_ms) {
         if (subscription->has_begun && subscription->hurry_revision == 0)
             channel_hurry(subscription, request->revision);
@@ -90,5 +136,7 @@ void approval_ballots_release(struct approval_ballots *ballots)
 {
     subscription_free(&ballots->subscription);
     json_decref(ballots->all);
-    ballots->all = NULL;
+    for (size_t i = 0; i < N_ELEMENTS(ballots->of_seat); i++)
+        json_decref(ballots->of_seat[i]);
+    *ballots = (struct approval_ballots){.all = NULL};
 }

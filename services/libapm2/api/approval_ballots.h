@@ -8,6 +8,7 @@
 
 #include <jansson.h>
 
+#include "common/pure/schema/definition.h"
 #include "services/libapm2/apm2_objects.h"
 #include "services/libapm2/watch/subscription.h"
 
@@ -19,6 +20,11 @@ struct approval_ballots {
     /* By key in hex: its last {"key", "vote", "reason"}. "last" is the last of all, and "missing"
      * is set if records were pruned or did not come in time. */
     json_t *all;
+    /* A rotated approver signs with another key than the listed one. The record after a vote shows
+     * whose bit has changed, so the ballots are also kept by approver, with their "version". */
+    json_t *of_seat[DEFINITION_APPROVERS_MAX];
+    json_t *unseated; /* borrowed: the vote whose result is the next record */
+    uint64_t yes, no;
 };
 
 /* False: call it again in the owner's next step. It gives up shortly before `deadline_ms`. */

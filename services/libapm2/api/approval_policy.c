@@ -1,7 +1,5 @@
 #include "services/libapm2/api/approval_policy.h"
 
-#include "common/pure/base/hash.h"
-
 /* ---- steps by what they do ---- */
 
 static bool starts_from(const struct definition_step *step, uint32_t state)
@@ -72,43 +70,4 @@ bool approval_policy_of(const struct definition *definition, struct approval_pol
         policy.use = DEFINITION_UNKNOWN;
     *ret_policy = policy;
     return true;
-}
-
-/* ---- names ---- */
-
-struct hash approval_digest(const struct key *requester, struct span value)
-{
-    const struct span parts[] = {span_of(requester->b, sizeof(requester->b)), value};
-
-    return hash_tagged("apm2/approval/1", parts, N_ELEMENTS(parts));
-}
-
-static struct hash_text hash_of_name(const char *salt, const struct hash *digest)
-{
-    const struct span parts[] = {span_of(salt, APPROVAL_SALT_DIGITS), hash_span(digest)};
-    const struct hash hash = hash_tagged("apm2/approval-name/1", parts, N_ELEMENTS(parts));
-
-    return hash_to_text(&hash);
-}
-
-void approval_name(const struct hash *digest, struct span seed,
-                   char ret_name[APPROVAL_NAME_DIGITS + 1])
-{
-    const struct hash salt = hash_tagged("apm2/approval-salt/1", &seed, 1);
-
-    memcpy(ret_name, hash_to_text(&salt).text, APPROVAL_SALT_DIGITS);
-    ret_name[APPROVAL_SALT_DIGITS] = '-';
-    memcpy(ret_name + APPROVAL_SALT_DIGITS + 1, hash_of_name(ret_name, digest).text,
-           APPROVAL_HASH_DIGITS);
-    ret_name[APPROVAL_NAME_DIGITS] = 0;
-}
-
-bool approval_name_is_bound(const char *name, const struct hash *digest)
-{
-    if (strlen(name) < APPROVAL_NAME_DIGITS)
-        return false;
-    const char *salt = name + strlen(name) - APPROVAL_NAME_DIGITS;
-    return salt[APPROVAL_SALT_DIGITS] == '-' &&
-           memcmp(salt + APPROVAL_SALT_DIGITS + 1, hash_of_name(salt, digest).text,
-                  APPROVAL_HASH_DIGITS) == 0;
 }

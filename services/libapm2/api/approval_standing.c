@@ -13,6 +13,21 @@ static json_t *person(json_t *key, const json_t *names)
                      json_object_get(names, json_string_value(key)));
 }
 
+json_t *policy_voter_json(const struct policy_version *version, uint32_t i, const json_t *names)
+{
+    const json_t *seat = json_array_get(json_object_get(version->standing, "approvers"), i);
+    json_t *key =
+        json_of_hex(definition_approvers(version->definition).keys[i].b, sizeof(struct key));
+    json_t *voter = person(key, names), *current = json_object_get(seat, "current_key");
+
+    if (json_object_get(voter, "name") == NULL)
+        (void)json_object_set(voter, "name", json_object_get(names, json_string_value(current)));
+    (void)json_object_set_new(voter, "group", policy_group_json(version->definition, i));
+    (void)json_object_set(voter, "current_key", current);
+    json_decref(key);
+    return voter;
+}
+
 static bool is_open(const json_t *offer, uint64_t wall_ms)
 {
     return json_integer_value(json_object_get(offer, "expires_ms")) > (json_int_t)wall_ms;
@@ -66,12 +81,13 @@ json_t *policy_version_json(const struct policy_version *version, const json_t *
     for (size_t i = 0; i < json_array_size(keys); i++) {
         const json_t *seat = json_array_get(json_object_get(version->standing, "approvers"), i);
         const json_t *consent = json_object_get(seat, "consent");
-        json_t *voter = person(json_array_get(keys, i), names);
+        json_t *voter = policy_voter_json(version, (uint32_t)i, names);
         if (is_open(consent, wall_ms))
             (void)json_array_append_new(json_object_get(change_for(pending, consent), "consents"),
                                         json_copy(voter));
         (void)json_object_set(voter, "revoked", json_object_get(seat, "revoked"));
         (void)json_object_set(voter, "capability", json_object_get(seat, "capability"));
+        (void)json_object_set(voter, "rotated", json_object_get(seat, "rotated"));
         (void)json_array_append_new(voters, voter);
     }
     (void)json_object_update_new(

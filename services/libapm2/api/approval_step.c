@@ -121,7 +121,8 @@ json_t *approval_step_on(const struct apm2_approval_task *task, const struct app
     if (is_vote && takes_back && view->newest->standing == NULL)
         return refuse(APM_ERR_REJECTED, "a vote is final until version 4 of the rules is in force",
                       ret_detail);
-    if (task->digest == NULL && !takes_back && !approval_name_is_bound(object->name, &digest))
+    if (task->digest == NULL && !takes_back &&
+        !approval_name_is_bound(log_text(object->name), &digest))
         return refuse(APM_ERR_BAD_INPUT,
                       "digest: needed, because this id does not determine its request", ret_detail);
     json_t *envelope = json_pack("{s:s, s:o}", "resource", object->name, "if_digest",

@@ -60,8 +60,7 @@ void policy_versions_release(struct policy_versions *versions)
 
 bool policy_version_governs(const struct policy_version *version, const char *name)
 {
-    return version->is_newest &&
-           strncmp(name, version->row.prefix, strlen(version->row.prefix)) == 0;
+    return strncmp(name, version->row.prefix, strlen(version->row.prefix)) == 0;
 }
 
 struct span policy_version_name(const struct policy_version *version)
@@ -74,8 +73,8 @@ struct span policy_version_name(const struct policy_version *version)
 
 bool policy_version_is_named(const struct policy_version *version, const char *policy)
 {
-    return version->is_newest && (strcmp(policy, version->row.prefix) == 0 ||
-                                  span_eq(log_text(policy), policy_version_name(version)));
+    return strcmp(policy, version->row.prefix) == 0 ||
+           span_eq(log_text(policy), policy_version_name(version));
 }
 
 struct policy_version *policy_versions_find(const struct policy_versions *versions,
@@ -103,9 +102,22 @@ static const json_t *seat_of(const struct policy_version *version, uint32_t appr
     return json_array_get(json_object_get(version->standing, "approvers"), approver);
 }
 
+bool policy_version_follows_rotations(const struct policy_version *version)
+{
+    return json_object_get(seat_of(version, 0), "current_key") != NULL;
+}
+
+/* A request that was removed while it was still open has no state. */
 static uint32_t stored_state(const struct approval_view *view)
 {
-    return definition_find_state(view->newest->definition, log_text(view->object->state));
+    const struct definition *definition = view->newest->definition;
+    const uint32_t state = definition_find_state(definition, log_text(view->object->state));
+
+    if (view->past != NULL && state < DEFINITION_NONE &&
+        (state == view->policy->approved || definition_takes_votes(definition, state) ||
+         definition_reopened(definition, state) != DEFINITION_UNKNOWN))
+        return DEFINITION_NONE;
+    return state;
 }
 
 /* Validators drop a revoked approver's yes at the request's next step. This foresees that. */
@@ -164,6 +176,8 @@ static const char *end_of(const struct approval_view *view)
     const struct definition_state approved = definition_state(definition, policy->approved);
     const uint32_t state = state_of(view);
 
+    if (view->past != NULL && state >= DEFINITION_NONE)
+        return view->past->has_lapsed && state == DEFINITION_NONE ? "expired" : "other";
     if (leads_to(definition, policy->use, state))
         return "used";
     if (state == definition_step(definition, policy->vote).denied)
@@ -176,21 +190,13 @@ static const char *end_of(const struct approval_view *view)
 
 /* ---- as JSON ---- */
 
-static bool are_alike(const struct definition_approvers *a, const struct definition_approvers *b)
-{
-    return a->need == b->need && a->n_keys == b->n_keys &&
-           memcmp(a->keys, b->keys, a->n_keys * sizeof(*a->keys)) == 0;
-}
-
 /* A decided request keeps the votes that decided it. A pending one loses them when the approvers
  * change. */
 static bool has_votes(const struct approval_view *view)
 {
     if (view->voted == NULL || !is_pending(view))
         return view->voted != NULL;
-    const struct definition_approvers then = definition_approvers(view->voted->definition);
-    const struct definition_approvers now = definition_approvers(view->newest->definition);
-    return are_alike(&then, &now) &&
+    return definition_has_same_policy(view->voted->definition, view->newest->definition) &&
            (json_int_t)view->object->votes_version >=
                json_integer_value(json_object_get(view->newest->standing, "votes_since"));
 }
@@ -200,19 +206,90 @@ static bool is_ballot(const json_t *ballot, const char *vote)
     return span_eq(log_text(json_string_value(json_object_get(ballot, "vote"))), log_text(vote));
 }
 
-static json_t *approver_json(const struct approval_view *view, const struct key *key,
-                             const char *vote, const json_t *seat)
+static bool is_reader(const struct approval_view *view, const json_t *hex)
 {
-    json_t *hex = json_of_hex(key->b, sizeof(key->b));
-    const json_t *ballot = json_object_get(view->ballots, json_string_value(hex));
+    struct key key;
+
+    return json_hex(hex, sizeof(key.b), key.b) && key_eq(&key, view->reader);
+}
+
+/* A bit for each seat that the reader holds. */
+static uint64_t seats_of_reader(const struct approval_view *view,
+                                const struct policy_version *version)
+{
+    const struct definition_approvers approvers = definition_approvers(version->definition);
+    uint64_t bits = 0;
+
+    for (uint32_t i = 0; i < approvers.n_keys; i++) {
+        const json_t *current = json_object_get(seat_of(version, i), "current_key");
+        if (current != NULL ? is_reader(view, current) : key_eq(&approvers.keys[i], view->reader))
+            bits |= UINT64_C(1) << i;
+    }
+    return bits;
+}
+
+bool approval_view_is_own(const struct approval_view *view)
+{
+    json_t *creator = json_of_hex(view->object->creator, sizeof(view->object->creator));
+    const bool is_own =
+        is_reader(view, creator) ||
+        is_reader(view, json_object_get(view->creators, json_string_value(creator)));
+
+    json_decref(creator);
+    return is_own;
+}
+
+bool approval_view_may_be_own(const struct approval_view *view)
+{
+    const uint64_t own = seats_of_reader(view, view->newest);
+
+    return own != 0 && is_pending(view) &&
+           json_is_true(
+               json_object_get(seat_of(view->newest, (uint32_t)__builtin_ctzll(own)), "rotated"));
+}
+
+/* A key that holds several seats votes once, with the first that is not revoked. */
+static bool waits_for_reader(const struct approval_view *view, uint64_t yes, uint64_t no)
+{
+    uint64_t own = seats_of_reader(view, view->newest);
+
+    if (!is_pending(view) || (own & (yes | no)) != 0 || approval_view_is_own(view))
+        return false;
+    for (; own != 0; own &= own - 1) {
+        const uint32_t i = (uint32_t)__builtin_ctzll(own);
+        if (!json_is_true(json_object_get(seat_of(view->newest, i), "revoked")))
+            return (yes & definition_group_bits(view->newest->definition, i)) == 0;
+    }
+    return false;
+}
+
+static const json_t *ballot_of(const struct approval_view *view,
+                               const struct policy_version *version, uint32_t i, const char *key)
+{
+    const json_t *ballot = view->seat_ballots != NULL ? view->seat_ballots[i] : NULL;
+    const bool counts = ballot != NULL && version->standing != NULL &&
+                        json_integer_value(json_object_get(ballot, "version")) >=
+                            json_integer_value(json_object_get(version->standing, "votes_since"));
+
+    return counts ? ballot : json_object_get(view->ballots, key);
+}
+
+static json_t *approver_json(const struct approval_view *view, const struct policy_version *version,
+                             uint32_t i, const char *vote)
+{
+    json_t *json = policy_voter_json(version, i, view->names);
+    const json_t *ballot =
+        ballot_of(view, version, i, json_string_value(json_object_get(json, "key")));
     const bool has_retracted = vote == NULL && is_ballot(ballot, "retract");
     const bool is_its_ballot = has_retracted || (vote != NULL && is_ballot(ballot, vote));
+    const bool is_revoked = json_is_true(json_object_get(seat_of(version, i), "revoked"));
 
-    return json_pack("{s:o, s:s?, s:O*, s:O*, s:o*, s:o*}", "key", hex, "vote", vote, "name",
-                     json_object_get(view->names, json_string_value(hex)), "reason",
-                     is_its_ballot ? json_object_get(ballot, "reason") : NULL, "retracted",
-                     has_retracted ? json_true() : NULL, "revoked",
-                     json_is_true(json_object_get(seat, "revoked")) ? json_true() : NULL);
+    (void)json_object_update_new(json,
+                                 json_pack("{s:s?, s:O*, s:o*, s:o*}", "vote", vote, "reason",
+                                           is_its_ballot ? json_object_get(ballot, "reason") : NULL,
+                                           "retracted", has_retracted ? json_true() : NULL,
+                                           "revoked", is_revoked ? json_true() : NULL));
+    return json;
 }
 
 static void add_votes(const struct approval_view *view, json_t *json)
@@ -221,32 +298,27 @@ static void add_votes(const struct approval_view *view, json_t *json)
     const struct policy_version *version = counts ? view->voted : view->newest;
     const struct definition_approvers approvers = definition_approvers(version->definition);
     const uint64_t yes = counts ? counting_yes(view) : 0, no = counts ? view->object->no_votes : 0;
-    const bool is_own =
-        memcmp(view->reader->b, view->object->creator, sizeof(view->reader->b)) == 0;
     json_t *list = json_array();
-    bool may_vote = false;
 
     for (uint32_t i = 0; i < approvers.n_keys; i++) {
         const char *vote = (yes >> i & 1) != 0 ? "yes" : (no >> i & 1) != 0 ? "no" : NULL;
-        json_t *approver = approver_json(view, &approvers.keys[i], vote, seat_of(version, i));
-        may_vote |= key_eq(&approvers.keys[i], view->reader) && vote == NULL &&
-                    json_object_get(approver, "revoked") == NULL;
-        (void)json_array_append_new(list, approver);
+        (void)json_array_append_new(list, approver_json(view, version, i, vote));
     }
     (void)json_object_update_new(
         json, json_pack("{s:i, s:i, s:i, s:o, s:b}", "need", (int)approvers.need, "yes",
                         __builtin_popcountll(yes), "no", __builtin_popcountll(no), "approvers",
-                        list, "waits_for_me", may_vote && !is_own && is_pending(view)));
+                        list, "waits_for_me", waits_for_reader(view, yes, no)));
 }
 
 static void add_people(const struct approval_view *view, json_t *json)
 {
     const json_t *last = json_object_get(view->ballots, "last");
     const char *key = json_string_value(json_object_get(last, "key"));
+    const char *requester = json_string_value(json_object_get(json, "requester"));
 
-    (void)json_object_set(
-        json, "requester_name",
-        json_object_get(view->names, json_string_value(json_object_get(json, "requester"))));
+    if (json_object_get(view->names, requester) == NULL)
+        requester = json_string_value(json_object_get(view->creators, requester));
+    (void)json_object_set(json, "requester_name", json_object_get(view->names, requester));
     (void)json_object_set(json, "reasons_missing", json_object_get(view->ballots, "missing"));
     if (is_ballot(last, "cancel") && approval_view_has_ended(view))
         (void)json_object_set_new(json, "cancelled_by",
@@ -300,12 +372,19 @@ json_t *approval_view_json(const struct approval_view *view)
                   object->state, "stage", stage, "end", has_ended ? end_of(view) : NULL,
                   "requester", json_of_hex(object->creator, sizeof(object->creator)), "request",
                   request_json(object), "digest", json_of_hex(digest.b, sizeof(digest.b)), "bound",
-                  approval_name_is_bound(object->name, &digest), "revision",
+                  approval_name_is_bound(log_text(object->name), &digest), "revision",
                   (json_int_t)object->revision, "lapses_ms", (json_int_t)object->lapses_ms);
 
     add_votes(view, json);
     add_people(view, json);
-    if (state_of(view) != stored_state(view)) {
+    if (view->past != NULL) {
+        (void)json_object_del(json, "lapses_ms");
+        (void)json_object_set_new(json, "ended_ms",
+                                  json_integer((json_int_t)view->past->changed_ms));
+        (void)json_object_set_new(json, "removed_ms",
+                                  json_integer((json_int_t)view->past->removed_ms));
+    }
+    if (state_of(view) != stored_state(view) || state_of(view) == DEFINITION_NONE) {
         const struct span state = definition_state(view->newest->definition, state_of(view)).name;
         (void)json_object_set_new(json, "state",
                                   json_stringn((const char *)state.data, state.size));

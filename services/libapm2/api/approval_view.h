@@ -32,31 +32,50 @@ bool policy_versions_read(struct policy_versions *versions, const char *space, c
 bool policy_version_learn(struct policy_version *version, const char *answer);
 void policy_versions_release(struct policy_versions *versions);
 
-/* Is it the newest version of the type that governs this object, or that this policy names? */
+/* Does its prefix cover this object, or does this policy name it? */
 bool policy_version_governs(const struct policy_version *version, const char *name);
 bool policy_version_is_named(const struct policy_version *version, const char *policy);
+/* Do its seats follow rotations, as they do from rules 5 on? Its definition has been read. */
+bool policy_version_follows_rotations(const struct policy_version *version);
 /* Its prefix without the final slash. */
 struct span policy_version_name(const struct policy_version *version);
 /* Another version of the same type. NULL: it is not in the list. */
 struct policy_version *policy_versions_find(const struct policy_versions *versions,
                                             const struct policy_version *newest, uint64_t number);
 
+/* A request that is only left in the ledger, as it was after its last change. */
+struct past_request {
+    struct apm2_object *object;
+    uint64_t changed_seq, changed_ms, removed_ms;
+    bool has_lapsed; /* otherwise a step has deleted it */
+};
+
 /* The definitions have been read. */
 struct approval_view {
     const struct apm2_object *object;
+    const struct past_request *past; /* NULL: the object exists */
     const struct policy_version *newest;
     const struct approval_policy *policy;
     const struct policy_version *voted; /* of object->votes_version; NULL: nobody has voted */
     const struct key *reader;
-    const json_t *names;   /* by key in hex; may be NULL */
-    const json_t *ballots; /* see approval_ballots.h; NULL: they were not read */
+    const json_t *names;         /* by key in hex; may be NULL */
+    const json_t *ballots;       /* see approval_ballots.h; NULL: they were not read */
+    json_t *const *seat_ballots; /* likewise */
+    const json_t *creators; /* the current keys of those creators that were looked up, all in hex */
 };
 
 struct hash approval_view_digest(const struct apm2_object *object);
+/* Is the reader the requester, or its successor? */
+bool approval_view_is_own(const struct approval_view *view);
+/* Could a requester with another key be the reader, who would otherwise be asked to vote? */
+bool approval_view_may_be_own(const struct approval_view *view);
 bool approval_view_has_ended(const struct approval_view *view);
 /* A new reference. */
 json_t *approval_view_json(const struct approval_view *view);
 
+/* approval_standing.c: an approver with its name, its group and its current key; a new reference.
+ */
+json_t *policy_voter_json(const struct policy_version *version, uint32_t i, const json_t *names);
 /* approval_standing.c: a policy with its voters and pending changes, as a new reference. */
 json_t *policy_version_json(const struct policy_version *version, const json_t *names,
                             uint64_t wall_ms);

@@ -101,7 +101,7 @@ class Requests:
     def get(
         self, id: str, *, namespace: str | None = None, timeout: Duration | None = 30
     ) -> Request[Approval]:
-        """The request with each vote and its reason. Raises NOT_FOUND."""
+        """The request with each vote and its reason, also from the ledger. Raises NOT_FOUND."""
         task = self.task(_Verb.GET, namespace, timeout)
         task.id = _values.text(id, "the request's id")
         return Request(library.apm2_call_approval, task, Call.answer)
@@ -112,16 +112,24 @@ class Requests:
         *,
         state: str | None = None,
         ended: bool = False,
+        history: bool = False,
+        since: Duration | None = None,
         namespace: str | None = None,
         timeout: Duration | None = 30,
     ) -> Request[Sequence[Approval]]:
-        """The pending and approved requests, with `ended` all, or only those in `state`."""
+        """The pending and approved requests, with `ended` all, or only those in `state`.
+        `history` adds those that are only left in the ledger, and `since` those of them that ended
+        within that time."""
 
         def read(call: Call) -> Sequence[Approval]:
             return [one for one in call.answer()["approvals"] if state in (None, one["state"])]
 
         task = self.task(_Verb.LIST, namespace, timeout, policy=policy)
         task.includes_ended = ended or state is not None
+        task.includes_history = history or since is not None
+        if since is not None:
+            seconds = (_values.milliseconds(since, "since") + 999) // 1000
+            task.since_s = min(max(seconds, 1), 2**32 - 1)
         return Request(library.apm2_call_approval, task, read)
 
     def policies(
