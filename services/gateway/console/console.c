@@ -35,6 +35,7 @@ static void serve(struct exchange *exchange, const char *name)
         return;
     }
     exchange_add_header(exchange, "Content-Security-Policy", POLICY);
+    exchange_add_header(exchange, "X-Frame-Options", "DENY");
     exchange_answer_bytes(exchange, 200, type_of(name), span_of(file->bytes, file->size));
 }
 

@@ -4,5 +4,5 @@ gateway_api_sources += custom_target('console_files', output: 'console_files.c',
     'files/api.js', 'files/command.js', 'files/dom.js', 'files/parts.js', 'files/history.js',
     'files/approvals.js', 'files/capabilities.js', 'files/leases.js', 'files/objects.js',
     'files/observations.js', 'files/file.js', 'files/names.js',
-    'files/types.js'),
+    'files/types.js', 'files/vote.js'),
   command: ['sh', files('embed.sh'), '@OUTPUT@', '@INPUT@'])

@@ -132,6 +132,17 @@ class Browser:
     def click(self, selector):
         self.run(f"document.querySelector({json.dumps(selector)}).click()")
 
+    def press(self, selector):
+        """Clicks with the mouse, which fails to reach an element that is covered."""
+        x, y = self.run(
+            f"""{{ const element = document.querySelector({json.dumps(selector)});
+            element.scrollIntoView({{ block: "center" }});
+            const box = element.getBoundingClientRect();
+            [box.x + box.width / 2, box.y + box.height / 2] }}"""
+        )
+        for kind in "mousePressed", "mouseReleased":
+            self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+
     def type(self, selector, text):
         self.run(f"document.querySelector({json.dumps(selector)}).select()")
         self.run(f"document.querySelector({json.dumps(selector)}).focus()")

@@ -9,61 +9,22 @@ import pathlib
 import subprocess
 import tempfile
 import time
-import urllib.parse
 
-from browser import Browser
-from gateway_client import GATEWAYS, ROOT, Case, command, grant_name
+from console_case import ConsoleCase
+from gateway_client import ROOT, command, grant_name
 
 LEASES = int(os.environ.get("CONSOLE_LEASES", "100000"))
 MARKUP = "<img/src=x/onerror=alert(1)><b>bold</b>&amp;"
 # Each is an option, an expansion or a second command if it is not quoted.
 SHELL_WORDS = ["-x';touch${IFS}pwned;'", "a`id`$(id)\\'\"!#~*", "~root", "{a,b}", "=ls"]
-SIZES = {"wide": (1200, 800), "narrow": (360, 740)}
 HOUR_MS = 3600000
 
 
-class Console(Case):
-    @classmethod
-    def setUpClass(cls):
-        cls.browser = Browser()
-        cls.addClassCleanup(cls.browser.close)
-
-    def setUp(self):
-        super().setUp()
-        self.browser.resize(*SIZES["wide"])
-        self.browser.problems.clear()
-        self.browser.requests.clear()
-
+class Console(ConsoleCase):
     def tearDown(self):
-        self.assertEqual(self.browser.problems, [])
+        super().tearDown()
         for method, url in self.browser.requests:
             self.assertEqual(method, "GET", url)
-            self.assertRegex(url, r"^(http://127\.|about:|data:)")
-
-    def open(self, view, gateway=GATEWAYS[0], **params):
-        self.browser.open(f"{gateway}/#/{view}?{urllib.parse.urlencode(params)}")
-        self.shows("#live", "Live")
-
-    def shows(self, selector, *texts):
-        """Waits until the selected elements are these texts."""
-        try:
-            self.until(lambda: tuple(self.browser.texts(selector)) == texts, "the page")
-        except AssertionError:
-            self.fail(f"{selector} is not {texts}: {self.browser.texts(f'{selector}, #problem')}")
-
-    def contains(self, selector, text):
-        self.until(lambda: text in "".join(self.browser.texts(selector)), f"{text} in {selector}")
-
-    def look(self, name, is_dark=False):
-        """The page fits each width, and no user's text has become an element."""
-        self.assertEqual(self.browser.texts("main img, main script, main b b"), [])
-        for size, (width, height) in SIZES.items():
-            self.browser.resize(width, height, is_dark)
-            self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), width)
-            if folder := os.environ.get("CONSOLE_PICTURES"):
-                picture = self.browser.picture(2 * height)
-                pathlib.Path(folder, f"{name}-{size}.png").write_bytes(picture)
-        self.browser.resize(*SIZES["wide"])
 
     def shown_command(self, what):
         (text,) = self.browser.texts(f"[data-key={json.dumps(what)}] code")
@@ -206,6 +167,13 @@ class Console(Case):
         self.open("object", name="deploy/n")
         self.contains(".timeline .what", str(2**53 + 1))
         self.contains(".timeline .when", "AdjudicationRequested by ")
+
+        groups = "--group=acme", *keys[:2], "--group=bolt", keys[2]
+        command("approval", "policy", "pay", *groups, "--need", 2)
+        self.open("type", name="pay/")
+        self.contains("[data-key=Approvers] dd", "bolt: ")
+        self.open("approvals", all="history")
+        self.contains("dt", "pay: 2 of 2 groups")
 
         self.open("proposals")
         command("governance", "set-parameter", "reads_open=0")

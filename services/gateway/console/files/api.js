@@ -1,4 +1,4 @@
-// Reads the native API. The console never sends anything but GET.
+// Calls the native API. Votes are the console's only writes.
 
 // Without the credentials that the page's own address may hold, which fetch refuses.
 const BASE = new URL("v1/", location.origin + location.pathname);
@@ -18,10 +18,14 @@ export function queryOf(members) {
   return new URLSearchParams(given).toString();
 }
 
-async function request(path, query, signal) {
+async function request(path, query, options) {
   const url = new URL(`${path}?${queryOf(query)}`, BASE);
-  const response = await fetch(url, { signal });
+  const response = await fetch(url, { ...options, redirect: "manual" });
   if (response.ok) return response;
+  // Only a proxy redirects, to the page where one signs in.
+  if (response.type === "opaqueredirect") {
+    throw new Failure(401, { code: "Signed out", message: "Reload the page to sign in again" });
+  }
   const fallback = { code: `HTTP ${response.status}`, message: response.statusText };
   throw new Failure(response.status, await response.json().catch(() => fallback));
 }
@@ -33,7 +37,14 @@ function keepLargeIntegers(_, value, context) {
 }
 
 export async function get(path, query, signal) {
-  return JSON.parse(await (await request(path, query, signal)).text(), keepLargeIntegers);
+  return JSON.parse(await (await request(path, query, { signal })).text(), keepLargeIntegers);
+}
+
+// Under the page's own referrer policy, some browsers would send the Origin "null".
+export async function post(path, members) {
+  const headers = { "Content-Type": "application/json" };
+  const body = JSON.stringify(members);
+  await request(path, {}, { method: "POST", headers, body, referrerPolicy: "same-origin" });
 }
 
 // null: the validators confirm that it does not exist.
@@ -48,7 +59,7 @@ export async function find(path, query, signal) {
 
 // The lines of a watch. Leaving the loop hangs up.
 export async function* lines(path, query, signal) {
-  const response = await request(path, query, signal);
+  const response = await request(path, query, { signal });
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = "";
   try {

@@ -4,6 +4,7 @@ import { get } from "./api.js";
 import { actions, command, quote } from "./command.js";
 import { el } from "./dom.js";
 import * as parts from "./parts.js";
+import { ballot } from "./vote.js";
 
 const { badge, facts, link, mono, person, quiet, section, table, when } = parts;
 
@@ -26,6 +27,10 @@ function votes({ yes, no, need }) {
   ];
 }
 
+function voteLink({ id }) {
+  return el("a", { class: "button", href: parts.address("approval", { name: id }) }, "Review");
+}
+
 // `apm2 approval run` asks for a command.
 function commandOf({ action }) {
   const isCommand =
@@ -43,7 +48,17 @@ function requesterOf({ requester, requester_name: name }) {
 }
 
 function people(all) {
-  return all.map((one) => el("div", {}, person(one), one.revoked && [" ", badge("revoked", "bad")]));
+  const marks = ({ key, current_key: current = key, group, revoked }) => [
+    group && [" ", badge(group, "quiet")],
+    current !== key && [quiet(" now "), parts.key(current)],
+    revoked && [" ", badge("revoked", "bad")],
+  ];
+  return all.map((one) => el("div", {}, person(one), marks(one)));
+}
+
+// Without groups, each key counts.
+function countGroups(all) {
+  return new Set(all.map(({ group, key }) => group ?? key)).size;
 }
 
 function differenceOf({ path, old, new: now }) {
@@ -57,7 +72,7 @@ function changeCard({ policy, need }, { digest, proposer, consents, changes, bre
     `Pending change ${digest.slice(0, 12)} of the policy ${policy}`,
     facts(
       proposer && ["Proposed by", person(proposer)],
-      ["Consents", [`${consents.length} of ${need}`, people(consents)]],
+      ["Consents", [`${countGroups(consents)} of ${need}`, people(consents)]],
       ["Changes", changes?.map(differenceOf) ?? quiet("shown once somebody asks for it")],
       breaks.length > 0 && ["Breaks", breaks.map((text) => el("div", {}, text))],
     ),
@@ -66,8 +81,9 @@ function changeCard({ policy, need }, { digest, proposer, consents, changes, bre
 }
 
 function policiesOf({ policies }) {
-  const summary = ({ policy, need, voters, retired }) => [
-    `${policy}: ${need} of ${voters.length}${retired ? ", retired" : ""}`,
+  const summary = ({ policy, need, voters, groups, retired }) => [
+    `${policy}: ${need} of ${countGroups(voters)}${groups ? " groups" : ""}` +
+      (retired ? ", retired" : ""),
     people(voters),
   ];
   return [
@@ -87,7 +103,8 @@ export const approvals = {
   async load({ params, signal }) {
     const { prefix, after, all, state } = params;
     const from = await nextRevision({ prefix }, signal);
-    const query = { prefix, after, state, all: all && true, limit: parts.PAGE_ROWS };
+    const history = all === "history" || undefined;
+    const query = { prefix, after, state, all: all && true, history, limit: parts.PAGE_ROWS };
     const [page, policies] = await Promise.all([
       get("approvals", query, signal),
       get("policies", {}, signal),
@@ -97,11 +114,12 @@ export const approvals = {
       "Asks for": ({ request }) => summaryOf(request),
       Requester: requesterOf,
       State: (row) => parts.stateFilter("approvals", prefix, row.state, TONES[row.stage]),
-      Approvals: votes,
+      Approvals: (row) => [votes(row), row.waits_for_me && [" ", voteLink(row)]],
       Expires: (row) =>
         row.stage !== "ended" && row.lapses_ms > 0 ? when(row.lapses_ms) : quiet("–"),
     });
     const toggle = parts.address("approvals", { prefix, all: all ? undefined : "yes" });
+    const older = parts.address("approvals", { prefix, all: "history" });
     const noun = all ? "request" : `${state ?? "open"} request`;
     const run = `${command("approval run", [], { policy: "POLICY" })} -- COMMAND`;
     return {
@@ -112,7 +130,9 @@ export const approvals = {
         ),
         parts.note(
           el("a", { href: toggle }, all ? "Show only open requests" : "Show ended requests too"),
+          all === "yes" && [" · ", el("a", { href: older }, "Search the ledger for older ones")],
         ),
+        page.history_pruned && parts.note("Older records were pruned from the ledger."),
         policiesOf(policies),
         section(
           "Commands",
@@ -152,11 +172,23 @@ function requestActions({ id, stage, digest }) {
   );
 }
 
+// The whole request, for the dialog that confirms a vote.
+function recapOf(found) {
+  const asked = commandOf(found.request);
+  const whole = parts.json(found.request);
+  return [
+    el("p", {}, "Asked by ", requesterOf(found), " under the policy ", mono(found.policy)),
+    asked === undefined
+      ? whole
+      : [el("pre", {}, asked), el("details", {}, el("summary", {}, "The whole request"), whole)],
+  ];
+}
+
 export const approval = {
   tab: "approvals",
   title: ({ name }) => name,
 
-  async load({ params: { name }, signal }) {
+  async load({ params: { name }, signal, state }) {
     const from = await nextRevision({ prefix: name }, signal);
     const found = await get("approval", { id: name }, signal);
     const asked = commandOf(found.request);
@@ -179,10 +211,12 @@ export const approval = {
             [person(found.cancelled_by), " ", el("bdi", {}, found.cancelled_by.reason)],
           ],
           found.stage !== "ended" && found.lapses_ms > 0 && ["Expires", when(found.lapses_ms)],
+          found.ended_ms && ["Ended", when(found.ended_ms)],
           ["History", link("object", name, "all its changes")],
         ),
         asked !== undefined && section("The command that is to run", el("pre", {}, asked)),
         section("The whole request", parts.json(found.request)),
+        ballot(found, () => recapOf(found), state),
         section("Approvers", approversOf(found)),
         found.reasons_missing && parts.note("The reasons of some votes could not be read."),
         section("Commands", requestActions(found)),

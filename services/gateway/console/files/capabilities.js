@@ -8,7 +8,8 @@ import * as parts from "./parts.js";
 const { badge, count, key, mono, quiet, section } = parts;
 
 const ROWS_MAX = 2000;
-const TYPES = ["CapabilityGranted", "CapabilityDelegated", "CapabilityRevoked", "KeyRotated"];
+const GRANTS = ["CapabilityGranted", "CapabilityDelegated", "KeyEnrolled"];
+const TYPES = [...GRANTS, "CapabilityRevoked", "KeyRotated"];
 
 function usage(n, max, noun) {
   return max === undefined ? count(n, noun) : `${n.toLocaleString("en")} of ${count(max, noun)}`;

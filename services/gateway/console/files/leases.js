@@ -4,6 +4,7 @@ import { find, get } from "./api.js";
 import { actions, command } from "./command.js";
 import { el, svg } from "./dom.js";
 import { History } from "./history.js";
+import { nameOf } from "./names.js";
 import * as parts from "./parts.js";
 
 const { address, badge, count, duration, facts, key, link, mono, quiet, section, when } = parts;
@@ -23,7 +24,8 @@ function marks(lease) {
 
 function waiting({ waiters = 0, queue = [] }) {
   if (waiters === 0) return quiet("nobody");
-  return [badge(waiters, "warn"), queue.length > 0 && [quiet(" next: "), queue[0].holder]];
+  const next = queue.length > 0 && [quiet(" next: "), parts.holder(queue[0].holder)];
+  return [badge(waiters, "warn"), next];
 }
 
 export const leases = {
@@ -43,7 +45,11 @@ export const leases = {
     );
     const rows = parts.table(page.leases, (lease) => lease.resource, {
       Resource: (lease) => [link("lease", lease.resource), marks(lease)],
-      Holder: (lease) => lease.holder,
+      Holder: (lease) => [
+        parts.holder(lease.holder),
+        lease.member && [" ", badge(lease.member, "quiet")],
+        lease.holder !== lease.issuer && el("div", { class: "when" }, nameOf(lease.issuer)),
+      ],
       Token: (lease) => lease.token,
       Granted: (lease) => when(lease.issued_ms),
       Expires: (lease) => when(lease.expires_ms),
@@ -83,10 +89,17 @@ function mergeRenewals(last, line) {
   return true;
 }
 
-function describe({ type, outcome, reason, event, kind, actor, seq, times }) {
+function partyOf({ actor, issuer, member, acts_for: actsFor }) {
+  if (actsFor !== undefined) return [" · by T0, delivered by ", key(actor)];
+  if (issuer !== undefined) return [" · taken by ", key(issuer), member && ` of ${member}`];
+  return actor && [" · signed by ", key(actor)];
+}
+
+function describe(record) {
+  const { type, outcome, reason, event, kind, seq, times } = record;
   const payload = event?.payload ?? {};
-  const holder = el("b", {}, payload.holder);
-  const detail = [`record ${seq}`, actor && [" · signed by ", key(actor)]];
+  const holder = el("b", {}, parts.holder(payload.holder));
+  const detail = [`record ${seq}`, partyOf(record)];
   if (outcome !== "APPLIED") {
     const what = payload.holder === undefined ? `${type} refused` : [holder, " was refused"];
     return { tone: "bad", title: [what, ": ", reason, " ", badge(outcome, "bad")], detail };
@@ -132,7 +145,7 @@ function chart(records) {
     return svg("rect", { x: `${x}%`, width: `${width}%`, height: "100%", rx: 3 }, title);
   };
   const lanes = [...new Set(shown.map(({ holder }) => holder))].map((holder, i) => [
-    el("span", { class: "holder", title: holder }, holder),
+    el("span", { class: "holder", title: holder }, parts.holder(holder)),
     svg(
       "svg",
       { class: `lane colour-${i % COLOURS}`, role: "img", "aria-label": `when ${holder} held it` },
@@ -147,12 +160,13 @@ function chart(records) {
 function holding(lease) {
   if (lease === null) return parts.empty("Free", "Nobody holds this resource.");
   return facts(
-    ["Holder", [el("b", {}, lease.holder), marks(lease)]],
+    ["Holder", [el("b", {}, parts.holder(lease.holder)), marks(lease)]],
     ["Token", lease.token],
     ["Granted", when(lease.issued_ms)],
     ["Expires", [when(lease.expires_ms), lease.session && quiet(", with its session")]],
     ["Renewed", count(lease.renewals, "time")],
     ["Issued by", key(lease.issuer)],
+    lease.member && ["Member", lease.member],
     lease.capability && ["Capability", mono(lease.capability)],
     lease.members && ["Keeps", count(lease.members, "lease")],
   );
@@ -161,7 +175,7 @@ function holding(lease) {
 function queue({ waiters = 0, queue: places = [] }) {
   if (waiters === 0) return false;
   const rows = parts.table(places, (place) => place.lease_id, {
-    Waiter: (place) => [quiet(`${places.indexOf(place) + 1}. `), place.holder],
+    Waiter: (place) => [quiet(`${places.indexOf(place) + 1}. `), parts.holder(place.holder)],
     Asked: (place) => when(place.since_ms),
   });
   const rest = waiters - places.length;

@@ -15,6 +15,7 @@ import { object, objects } from "./objects.js";
 import { observations } from "./observations.js";
 import { address, mono, note, relative } from "./parts.js";
 import { type, types } from "./types.js";
+import { confirmVote } from "./vote.js";
 
 const VIEWS = new Map(
   Object.entries({
@@ -152,6 +153,7 @@ function route() {
   const staysOnPage = name === current.name && params.name === current.params.name;
   const turnsPage = staysOnPage && params.after !== current.params.after;
 
+  document.querySelector("dialog")?.close();
   current.controller.abort();
   current = { name, params, controller: new AbortController() };
   showFrame(view, params);
@@ -178,7 +180,10 @@ addEventListener("hashchange", () => {
   clearTimeout(typing);
   route();
 });
-addEventListener("click", ({ target }) => target.matches?.("button.copy") && copy(target));
+addEventListener("click", ({ target }) => {
+  if (target.matches?.("button.copy")) copy(target);
+  if (target.matches?.("button.vote")) confirmVote(target);
+});
 setInterval(() => {
   for (const time of document.querySelectorAll("time[data-ms]")) {
     show(time, relative(Number(time.dataset.ms)));

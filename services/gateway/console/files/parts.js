@@ -77,6 +77,11 @@ export function key(hex) {
   return [nameOf(hex), digest(hex), hex === caller.key && quiet(` (${caller.name})`)];
 }
 
+// A lease's holder is any text, and often a key.
+export function holder(text) {
+  return /^[0-9a-f]{64}$/.test(text) ? key(text) : text;
+}
+
 // Anybody may have the same name, so the key's first digits always stand beside it.
 export function person({ key: hex, name }) {
   if (name === undefined) return key(hex);

@@ -91,8 +91,19 @@ function statesOf({ states = {} }) {
   });
 }
 
+function quorumOf({ need, keys, groups }) {
+  if (groups === undefined) return `${need} of ${keys.length} approvers`;
+  return `${need} of ${Object.keys(groups).length} groups`;
+}
+
+function approversOf({ keys, groups }) {
+  const listed = (all) => all.map((one) => [key(one), " "]);
+  if (groups === undefined) return listed(keys);
+  return Object.entries(groups).map(([name, all]) => el("div", {}, `${name}: `, listed(all)));
+}
+
 function whoMay({ approval, right, by }, approvers) {
-  if (approval !== undefined) return `${approvers.need} of ${approvers.keys.length} approvers`;
+  if (approval !== undefined) return quorumOf(approvers);
   return [
     right ? mono(right) : quiet("the default right"),
     by === "creator" && ", only the creator",
@@ -148,10 +159,7 @@ export const type = {
           ["Type", el("b", {}, typeName)],
           ["Version", version],
           ["Its objects", itsObjects],
-          definition.approvers && [
-            "Approvers",
-            definition.approvers.keys.map((k) => [key(k), " "]),
-          ],
+          definition.approvers && ["Approvers", approversOf(definition.approvers)],
         ),
         definition.description && parts.note(definition.description),
         Object.keys(definition.states ?? {}).length > 0 && section("States", statesOf(definition)),
