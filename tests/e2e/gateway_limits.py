@@ -176,6 +176,7 @@ async def close_all(clients):
     await await_metric("apm2_gateway_connections{", lambda n: n <= 2)
 
 
+CREDENTIALS = f"Authorization: {args.greedy}\r\n"
 WATCH = request("watch", {"create_request": {"key": encoded(b"watched")}})
 
 
@@ -278,15 +279,22 @@ async def many_handshakes():
 
 
 async def many_bodies():
-    """They are completed at the same moment, and are as costly to parse as they can be."""
+    """They arrive at the same moment, and are as costly to parse as they can be."""
     body = (b'{"a":[' + b"12345678901," * (BODY_MAX // 13) + b"0]}").ljust(BODY_MAX)
     data = head("cluster/member/list", BODY_MAX) + body
-    clients = [await connect(data[:-1]) for _ in range(10 * args.memory_mib * 8)]
-    for client in clients:
+    n = min(10 * args.memory_mib * 8, args.connections // 2)
+
+    async def upload():
+        client = await connect(data[:-1])
+        await asyncio.sleep(0.2)
         await client.send(data[-1:])
-    statuses = collections.Counter([await client.status() for client in clients])
-    assert statuses[200] < len(clients) / 2 and set(statuses) <= {200, 408, 429}, statuses
-    await close_all(clients)
+        status = await client.status()
+        client.close()
+        return status
+
+    statuses = collections.Counter(await asyncio.gather(*(upload() for _ in range(n))))
+    # Those that wait may take a quarter of the connections.
+    assert statuses[200] >= args.connections // 4 and set(statuses) <= {200, 429}, statuses
 
 
 async def many_requests():
@@ -296,12 +304,18 @@ async def many_requests():
     while status != 200:
         holders = [await connect(head("kv/range", 14)) for _ in range(args.requests)]
         await asyncio.sleep(0.5)
-        n_held = await metric("apm2_gateway_requests")
-        answers = await answers_to(9 * args.requests, request("kv/range", {"key": "aw=="}))
+        others = asyncio.create_task(
+            answers_to(9 * args.requests, request("kv/range", {"key": "aw=="}))
+        )
+        waiter = asyncio.create_task(status_of(request("kv/range", {"key": "aw=="})))
+        await asyncio.sleep(0.5)
+        has_waited = not waiter.done()
+        assert await status_of(f"GET /livez HTTP/1.0\r\n{CREDENTIALS}\r\n".encode()) == 200
         await holders[0].send(b'{"key":"aw=="}')
-        status = await holders[0].status() if n_held == args.requests else None
+        status = await holders[0].status()
+        assert {await waiter} | {answer[0] for answer in await others} == {200}
         await close_all(holders)
-    check_refused(answers, b"gateway_caller_requests")
+    assert has_waited, "a request beyond the limit did not wait"
 
 
 async def many_watches():
@@ -319,7 +333,7 @@ async def high_rate():
     for answers in await asyncio.gather(*(answers_to(args.rate // 100, data) for _ in range(10))):
         statuses.update(status for status, _ in answers.elements())
     took_s = time.monotonic() - began
-    assert set(statuses) == {400, 429}, (statuses, took_s)
+    assert set(statuses) == {400}, (statuses, took_s)
     assert statuses[400] * 101 <= args.rate * (took_s + 1), (statuses, took_s)
 
 
@@ -330,8 +344,8 @@ async def unread_answers():
     before = await metric('"slow_reader"')
     clients = [await connect(data) for _ in range(10 * args.memory_mib)]  # 1 MiB each
     await await_metric('"slow_reader"', lambda n: n > before)
-    statuses = collections.Counter([await client.status() for client in clients])
-    assert statuses[429] + statuses[503] >= 8 * args.memory_mib, statuses
+    statuses = collections.Counter(await asyncio.gather(*(client.status() for client in clients)))
+    assert statuses[200] >= 5 * args.memory_mib and set(statuses) <= {200, CLOSED}, statuses
     await close_all(clients)
 
 
@@ -340,8 +354,9 @@ async def unread_watches():
     watchers = await open_watches(args.watches)
     for _ in range(10 * 256 // 32):
         await call("kv/put", {"key": encoded(b"watched"), "value": encoded(bytes(24 * KIB))})
-    await await_metric("apm2_gateway_watches", lambda n: n == 0)
-    assert await metric('"slow_reader"') > before
+    await asyncio.sleep(12)
+    assert await metric("apm2_gateway_watches") == args.watches
+    assert await metric('"slow_reader"') == before
     await close_all(watchers)
 
 

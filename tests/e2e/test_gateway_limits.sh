@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Each limit of a gateway is exceeded tenfold under a memory cap. The excess is refused with its
-# status, and another caller is served meanwhile. E2E_SCALE=full does that to the default limits.
+# Each limit of a gateway is exceeded tenfold under a memory cap. The excess waits or is
+# refused, and another caller is served meanwhile. E2E_SCALE=full does that to the default limits.
 # LIMITS_ONLY names the cases of gateway_limits.py that are to run.
 . "$(dirname "$0")/lib.sh"
 . "$E2E_HERE/gateway.sh"

@@ -78,8 +78,7 @@ gateway_expect_cut brief
 gateway_expect 200 "a token" "$url/v1/leases" "${trust[@]}" -u "alice:$token"
 gateway_expect 200 "a token from a file with CRLF" "$url/v1/leases" "${trust[@]}" \
     -u "alice:$token"$'\r\n'
-gateway_expect 404 "a probe at the wrong port" "$url/readyz" "${trust[@]}"
-grep -q gateway_health_port body || fail "the right port is not named: $(<body)"
+gateway_expect 200 "a probe without credentials" "$url/readyz" "${trust[@]}"
 gateway_expect 401 "no credentials" "$url/v1/leases" "${trust[@]}"
 gateway_expect 000 "plain HTTP" "http://$host:2379/v1/leases" -u "alice:$token"
 for version in 1.2 1.3; do

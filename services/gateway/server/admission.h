@@ -20,10 +20,8 @@ void admission_name_site(struct exchange *exchange, struct span host);
  */
 void admission_watch_credential(void *state);
 
-/* Finds the caller, checks its limits, and attaches the exchange to it. */
+/* Finds the caller, checks its limits, and attaches the exchange to it. It also returns false
+ * if it has set `awaits_keys`. */
 bool admission_check_caller(struct exchange *exchange);
-
-/* Takes from the caller's rate. */
-bool admission_check_rate(struct exchange *exchange, struct caller *caller, uint64_t n_requests);
 
 #endif

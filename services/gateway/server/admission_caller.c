@@ -1,25 +1,43 @@
-#include <sodium.h>
-#include <strings.h>
 #include <ctype.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <strings.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "services/gateway/server/admission.h"
-#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/answer.h"
+#include "services/gateway/server/budget.h"
+#include "services/gateway/server/caller_lookup.h"
+#include "services/gateway/server/caller_session.h"
+#include "services/gateway/server/stream.h"
 #include "services/gateway/server/timers.h"
-#include "services/gateway/server/server.h"
+#include "services/gateway/server/token_check.h"
+#include "common/platform/os/mem.h"
 
-#define BASIC_BYTES_MAX 512u
+#define BASIC_BYTES_MAX (JWT_BYTES_MAX + 512u)
+#define KEYS_WAIT_MS 4000u
+#define KEYS_LOOK_MS 20u
+#define KEYS_WAITING_MAX 1024u
 #define CREDENTIAL_LOOK_MS 5000u
 
 /* ---- credentials ---- */
 
-static void log_wrong(const struct exchange *exchange, const char *kind)
+struct finding {
+    struct caller *caller;
+    const char *kind; /* of the credentials that were shown; NULL: none */
+    const char *trouble;
+};
+
+static const struct finding unknown_token = {
+    NULL, "token", "no caller has this token: it is mistyped, replaced or revoked"};
+
+static void log_wrong(const struct exchange *exchange, const char *kind, const char *cause)
 {
     char peer[INET6_ADDRSTRLEN];
 
     socket_address_text(&exchange->connection->peer, peer);
-    LOG_WARN("wrong_credentials", F_STR("peer", peer), F_STR("kind", kind));
+    LOG_WARN("wrong_credentials", F_STR("peer", peer), F_STR("kind", kind), F_STR("cause", cause));
 }
 
 /* NULL: the header has another scheme. */
@@ -32,32 +50,88 @@ static const char *after_scheme(const char *header, const char *scheme)
     return header + size + strspn(header + size, " ");
 }
 
-static struct caller *find_by_token(struct exchange *exchange, struct span token)
+static void look_for_keys(void *state)
+{
+    struct exchange *exchange = state;
+
+    if (exchange->is_over)
+        return;
+    tokens_turn(exchange->server);
+    if (exchange->n_news_seen == exchange->server->tokens.n_news &&
+        clock_mono_ms() < exchange->keys_until_ms)
+        timer_set(&exchange->credential_end, exchange->server, KEYS_LOOK_MS, look_for_keys,
+                  exchange);
+    else
+        exchange->transport->on_turn(exchange);
+}
+
+/* An issuer may sign with a new key as soon as it has published it. False: it may not wait. */
+static bool await_keys(struct exchange *exchange)
+{
+    struct tokens *tokens = &exchange->server->tokens;
+
+    if (exchange->keys_until_ms == 0)
+        exchange->keys_until_ms = clock_mono_ms() + KEYS_WAIT_MS;
+    if (exchange->arrived_us != 0 || tokens->n_waiting == KEYS_WAITING_MAX ||
+        clock_mono_ms() >= exchange->keys_until_ms)
+        return false;
+    exchange->awaits_keys = true;
+    exchange->n_news_seen = tokens->n_news;
+    tokens->n_waiting++;
+    timer_set(&exchange->credential_end, exchange->server, KEYS_LOOK_MS, look_for_keys, exchange);
+    return true;
+}
+
+/* It logs a refusal itself, with the details. */
+static struct finding find_by_jwt(struct exchange *exchange, struct span token)
+{
+    struct token_result result;
+
+    token_check(exchange->server, token, exchange->keys_until_ms == 0, &result);
+    if (result.meaning != NULL) {
+        exchange->credential =
+            (struct caller_credential){.hash = result.meaning->caller->file.credential};
+        exchange->credential_ends_ms = result.meaning->ends_ms;
+        free(exchange->subject);
+        exchange->subject = mem_strdup(result.meaning->subject);
+        return (struct finding){.caller = result.meaning->caller};
+    }
+    if (!result.may_change || !await_keys(exchange))
+        LOG_WARN("token_refused", F_STR("cause", jwt_verdict_text(result.verdict)),
+                 F_STR("detail", result.detail));
+    return (struct finding){NULL, "oidc", jwt_verdict_text(result.verdict)};
+}
+
+static struct finding find_by_token(struct exchange *exchange, struct span token)
 {
     /* A token that was read from a file may bring its line's end along. */
     while (token.size > 0 && isspace(token.data[token.size - 1]))
         token.size--;
+    if (memchr(token.data, '.', token.size) != NULL) /* our own tokens have no dot */
+        return find_by_jwt(exchange, token);
+    struct finding found = unknown_token;
     exchange->credential = (struct caller_credential){.hash = caller_token_hash(token)};
-    return callers_find_credential(&exchange->server->callers, &exchange->credential);
+    found.caller = callers_find_credential(&exchange->server->callers, &exchange->credential);
+    return found;
 }
 
 /* The token alone identifies the caller, so any user name will do. */
-static struct caller *find_by_basic(struct exchange *exchange, const char *encoded)
+static struct finding find_by_basic(struct exchange *exchange, const char *encoded)
 {
-    uint8_t plain[BASIC_BYTES_MAX];
+    UNCLEARED uint8_t plain[BASIC_BYTES_MAX];
     size_t size = 0;
 
     if (sodium_base642bin(plain, sizeof(plain), encoded, strlen(encoded), " \t", &size, NULL,
                           sodium_base64_VARIANT_ORIGINAL) != 0)
-        return NULL;
+        return unknown_token;
     const uint8_t *colon = memchr(plain, ':', size);
     if (colon == NULL)
-        return NULL;
+        return unknown_token;
     return find_by_token(exchange, span_of(colon + 1, size - (size_t)(colon + 1 - plain)));
 }
 
 /* etcd's clients send the token without a scheme. */
-static struct caller *find_by_header(struct exchange *exchange, const char *header)
+static struct finding find_by_header(struct exchange *exchange, const char *header)
 {
     const char *basic = after_scheme(header, "Basic"), *bearer = after_scheme(header, "Bearer");
     const char *token = bearer != NULL ? bearer : header;
@@ -67,12 +141,6 @@ static struct caller *find_by_header(struct exchange *exchange, const char *head
     return find_by_token(exchange, span_of(token, strcspn(token, " \t")));
 }
 
-struct finding {
-    struct caller *caller;
-    const char *kind; /* of the credentials that were shown; NULL: none */
-    const char *trouble;
-};
-
 /* Parsing it would cost more than the rest of a request, so the connection keeps the result. */
 static enum tls_client look_at_certificate(struct connection *connection)
 {
@@ -80,8 +148,35 @@ static enum tls_client look_at_certificate(struct connection *connection)
         return TLS_CLIENT_NONE;
     if (clock_wall_ms() < connection->certificate_ends_ms)
         return TLS_CLIENT_SHOWN;
-    return tls_client_fingerprint(connection_tls_session(connection), &connection->fingerprint,
+    return tls_client_fingerprint(connection->tls_session, &connection->fingerprint,
                                   &connection->certificate_ends_ms);
+}
+
+/* A caller with the certificate's fingerprint goes before those with its authority. */
+static struct finding find_by_certificate(struct exchange *exchange)
+{
+    struct connection *connection = exchange->connection;
+    const struct callers *callers = &exchange->server->callers;
+    struct client_verdict *verdict = &connection->verdict;
+
+    exchange->credential = (struct caller_credential){true, connection->fingerprint};
+    exchange->credential_ends_ms = connection->certificate_ends_ms;
+    struct caller *caller = callers_find_credential(callers, &exchange->credential);
+    if (caller != NULL)
+        return (struct finding){caller, "certificate", NULL};
+    if (connection->n_changes_judged != callers->n_changes || clock_wall_ms() >= verdict->ends_ms) {
+        const struct client_chain chain = tls_client_chain(connection->tls_session);
+        *verdict = callers_judge_chain(callers, &chain);
+        connection->n_changes_judged = callers->n_changes;
+        if (verdict->flaw != NULL)
+            verdict->ends_ms = clock_wall_ms() + CREDENTIAL_LOOK_MS;
+    }
+    if (verdict->flaw != NULL)
+        return (struct finding){NULL, "certificate", verdict->flaw};
+    exchange->credential.hash = verdict->id;
+    exchange->credential_ends_ms = verdict->ends_ms;
+    return (struct finding){callers_find_credential(callers, &exchange->credential), "certificate",
+                            "its authority has been replaced"};
 }
 
 static struct finding find_caller(struct exchange *exchange)
@@ -93,15 +188,10 @@ static struct finding find_caller(struct exchange *exchange)
     if (header == NULL)
         header = exchange_header(exchange, "Grpc-Metadata-Token");
     if (header != NULL && header[0] != 0)
-        return (struct finding){find_by_header(exchange, header), "token",
-                                "no caller has this token: it is mistyped, replaced or revoked"};
+        return find_by_header(exchange, header);
     switch (look_at_certificate(exchange->connection)) {
     case TLS_CLIENT_SHOWN:
-        exchange->credential = (struct caller_credential){true, connection->fingerprint};
-        exchange->credential_ends_ms = connection->certificate_ends_ms;
-        return (struct finding){callers_find_credential(callers, &exchange->credential),
-                                "certificate",
-                                "no caller has this client certificate: see `apm2 gateway list`"};
+        return find_by_certificate(exchange);
     case TLS_CLIENT_EXPIRED:
         return (struct finding){NULL, "certificate",
                                 "the client certificate has expired, or is not valid yet"};
@@ -119,53 +209,39 @@ static struct finding find_caller(struct exchange *exchange)
 
 struct caller *exchange_sign_in(struct exchange *exchange, const char *name, const char *password)
 {
-    struct caller *caller = find_by_token(exchange, span_of(password, strlen(password)));
+    struct caller *caller = find_by_token(exchange, span_of(password, strlen(password))).caller;
 
     if (caller != NULL && strcmp(caller->file.name, name) == 0)
         return caller;
-    log_wrong(exchange, "password");
+    log_wrong(exchange, "password", "no caller has this name and password");
     return NULL;
 }
 
-/* ---- limits ---- */
-
-bool admission_check_rate(struct exchange *exchange, struct caller *caller, uint64_t n_requests)
+bool exchange_is_meant_for_us(const struct exchange *exchange, const char *name,
+                              const char *password)
 {
-    uint64_t per_s = exchange->server->limits.rate, now_us = clock_mono_us();
-
-    if (caller->rate.per_s != per_s)
-        caller->rate = bucket_full(per_s, now_us);
-    if (bucket_take(&caller->rate, n_requests, now_us))
-        return true;
-    exchange_refuse(exchange, REFUSAL_TOO_MANY,
-                    "this caller sends more than %llu requests or KiB a second: slow down, or "
-                    "raise gateway_caller_rate",
-                    (unsigned long long)per_s);
-    return false;
+    if (strcmp(name, exchange->connection->listener->url.caller) == 0)
+        return false; /* without credentials, the client is the very caller that it names */
+    return strncmp(password, CALLER_TOKEN_BEGINNING, strlen(CALLER_TOKEN_BEGINNING)) == 0 ||
+           strncmp(password, JWT_BEGINNING, strlen(JWT_BEGINNING)) == 0 ||
+           callers_find_name(&exchange->server->callers, name) != NULL;
 }
+
+/* ---- limits ---- */
 
 static bool admit(struct exchange *exchange, struct caller *caller)
 {
     const struct server_limits *limits = &exchange->server->limits;
     struct apm2_error_detail why;
 
-    if (caller->n_requests >= limits->n_requests)
-        exchange_refuse(exchange, REFUSAL_TOO_MANY,
-                        "this caller has %llu requests under way: wait for their answers, or raise "
-                        "gateway_caller_requests",
-                        (unsigned long long)caller->n_requests);
-    else if ((exchange->route->flags & ROUTE_WATCH) != 0 && caller->n_watches >= limits->n_watches)
-        stream_refuse_watch(exchange);
-    else if (caller->n_bytes >= limits->n_bytes)
-        exchange_refuse(exchange, REFUSAL_TOO_MANY,
-                        "this caller's requests and unread answers fill gateway_caller_memory: "
-                        "wait for the answers, and read them");
-    else if (admission_check_rate(exchange, caller, 1) && !caller_connect(caller, &why))
+    if (!caller_connect(caller, &why))
         exchange_refuse(exchange, REFUSAL_UNAVAILABLE,
                         "the gateway cannot open a session for this caller (%s): see its log",
                         why.error);
     if (!exchange->is_over)
-        exchange_attach(exchange, caller);
+        budget_attach(exchange, caller);
+    if ((exchange->route->flags & ROUTE_WATCH) != 0 && caller->n_watches >= limits->n_watches)
+        stream_refuse_watch(exchange);
     return !exchange->is_over;
 }
 
@@ -190,8 +266,17 @@ void admission_watch_credential(void *state)
 
 bool admission_check_caller(struct exchange *exchange)
 {
-    const struct finding found = find_caller(exchange);
+    exchange->server->tokens.n_waiting -= exchange->awaits_keys;
+    exchange->awaits_keys = false;
+    struct finding found = find_caller(exchange);
 
+    if (exchange->awaits_keys)
+        return false;
+    if (found.caller != NULL && found.caller->file.key_rights.n > 0 &&
+        !exchange->api->checks_key_rights)
+        found = (struct finding){
+            .trouble =
+                "this caller has rights by key, which only etcd's API knows; use another caller"};
     if (found.caller != NULL && admit(exchange, found.caller))
         admission_watch_credential(exchange);
     if (found.caller != NULL)
@@ -199,9 +284,14 @@ bool admission_check_caller(struct exchange *exchange)
     if ((exchange->route->flags & ROUTE_OPEN) != 0)
         return true;
     if (found.kind != NULL)
-        log_wrong(exchange, found.kind);
-    exchange_refuse(exchange,
-                    found.kind != NULL ? REFUSAL_WRONG_CREDENTIALS : REFUSAL_NO_CREDENTIALS, "%s",
-                    found.trouble);
+        log_wrong(exchange, found.kind, found.trouble);
+    if (exchange->credential.is_certificate)
+        exchange_refuse(exchange, REFUSAL_WRONG_CREDENTIALS,
+                        "no caller has this client certificate: %s; see `apm2 gateway list`",
+                        found.trouble);
+    else
+        exchange_refuse(exchange,
+                        found.kind != NULL ? REFUSAL_WRONG_CREDENTIALS : REFUSAL_NO_CREDENTIALS,
+                        "%s", found.trouble);
     return false;
 }

@@ -1,10 +1,9 @@
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <strings.h>
-#include <arpa/inet.h>
 
 #include "services/gateway/server/admission.h"
 #include "services/gateway/server/exchange_state.h"
-#include "services/gateway/server/server.h"
 
 static struct span text_span(const char *text)
 {

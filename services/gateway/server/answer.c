@@ -1,17 +1,22 @@
 /* Answers and refusals. */
-#include <stdarg.h>
-#include <strings.h>
-#include <stdlib.h>
+#include "services/gateway/server/answer.h"
 
+#include <stdarg.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "common/platform/json/json_show.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/utf8.h"
-#include "services/gateway/server/exchange_state.h"
-#include "services/gateway/server/server.h"
-#include "common/platform/json/json_show.h"
+#include "services/gateway/server/backlog.h"
+#include "services/gateway/server/budget.h"
+#include "services/gateway/server/exchange.h"
+#include "services/gateway/server/exchange_life.h"
 
 /* Such an answer leaves in one write with its head, and does not count as its caller's memory. */
 #define SMALL_BYTES_MAX (8u * 1024u)
+#define BULK_BUDGETS_MAX 4u
 #define MESSAGE_BYTES_MAX 4096u
 
 void exchange_add_header(struct exchange *exchange, const char *name, const char *value)
@@ -22,29 +27,6 @@ void exchange_add_header(struct exchange *exchange, const char *name, const char
         return;
     (void)buf_append(&exchange->headers, name, name_size);
     (void)buf_append(&exchange->headers, value, value_size);
-}
-
-static void add_headers(const struct exchange *exchange, const char *content_type,
-                        struct MHD_Response *response)
-{
-    const char *const defaults[][2] = {
-        {"Content-Type", content_type},
-        {"Cache-Control", "no-store"},
-        {"X-Content-Type-Options", "nosniff"},
-        {"Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'"},
-    };
-    const char *name = buf_str(&exchange->headers), *end = name + exchange->headers.size;
-
-    while (name < end) {
-        const char *value = name + strlen(name) + 1;
-        (void)MHD_add_response_header(response, name, value); /* it refuses line breaks */
-        name = value + strlen(value) + 1;
-    }
-    for (size_t i = 0; i < N_ELEMENTS(defaults); i++)
-        if (defaults[i][1] != NULL && MHD_get_response_header(response, defaults[i][0]) == NULL)
-            (void)MHD_add_response_header(response, defaults[i][0], defaults[i][1]);
-    if (exchange->server->is_draining)
-        (void)MHD_add_response_header(response, "Connection", "close");
 }
 
 void answer_count(struct exchange *exchange, unsigned status)
@@ -59,17 +41,6 @@ void answer_count(struct exchange *exchange, unsigned status)
     if (exchange->arrived_us != 0)
         metric_observe(metrics, METRIC_gateway_answer_time,
                        (double)(clock_mono_us() - exchange->arrived_us) / 1e6);
-}
-
-void answer_give(struct exchange *exchange, unsigned status, const char *content_type,
-                 struct MHD_Response *response)
-{
-    MUST(response != NULL && exchange->status == 0 && exchange->grpc == NULL);
-    add_headers(exchange, content_type, response);
-    exchange->response = response;
-    answer_count(exchange, status);
-    if (exchange->connection->is_suspended)
-        connection_wake(exchange->connection);
 }
 
 static void refuse_size(struct exchange *exchange)
@@ -87,22 +58,28 @@ static void refuse_unread(struct exchange *exchange)
                     "gateway_caller_memory: read them, or ask for less at once");
 }
 
+/* For handlers that do not wait for exchange_has_bulk_room. */
+static bool is_swamped(const struct exchange *exchange, size_t size)
+{
+    return size > EXCHANGE_BULK_BYTES && exchange->caller != NULL &&
+           exchange->caller->flow.n_bytes[ACCOUNT_BULK] >
+               BULK_BUDGETS_MAX * exchange->server->limits.flow.n_bytes;
+}
+
 void exchange_answer_bytes(struct exchange *exchange, unsigned status, const char *content_type,
                            struct span body)
 {
     if (exchange->is_over)
         return;
     if (exchange->is_stream) {
-        connection_cut(exchange->connection); /* its status has been sent */
+        exchange->transport->cut(exchange); /* its status has been sent */
     } else if (body.size > EXCHANGE_ANSWER_BYTES_MAX) {
         refuse_size(exchange);
     } else if (body.size <= SMALL_BYTES_MAX) {
-        answer_give(exchange, status, content_type,
-                    MHD_create_response_from_buffer(body.size, (void *)(uintptr_t)body.data,
-                                                    MHD_RESPMEM_MUST_COPY));
-    } else if (exchange_fits(exchange, 0)) {
+        exchange->transport->answer(exchange, status, content_type, body);
+    } else if (!is_swamped(exchange, body.size)) {
         backlog_append(exchange, body);
-        answer_give(exchange, status, content_type, backlog_response(exchange, body.size));
+        exchange->transport->answer(exchange, status, content_type, (struct span){NULL, body.size});
     } else {
         refuse_unread(exchange);
     }
@@ -165,7 +142,7 @@ void exchange_refuse(struct exchange *exchange, enum refusal_kind kind, const ch
     const struct refusal refusal = {kind, rows[kind].status, apm_err_name(rows[kind].err),
                                     buf_str(&message)};
     metric_add(exchange->server->env->metrics, METRIC_gateway_refused_total, rows[kind].label, 1);
-    if (refusal.status == MHD_HTTP_UNAUTHORIZED)
+    if (refusal.status == 401)
         exchange_add_header(exchange, "WWW-Authenticate", "Basic realm=\"apm2\"");
     if (kind == REFUSAL_TOO_MANY || kind == REFUSAL_UNAVAILABLE)
         exchange_add_header(exchange, "Retry-After", "1");
@@ -175,4 +152,32 @@ void exchange_refuse(struct exchange *exchange, enum refusal_kind kind, const ch
         exchange_answer(exchange, refusal.status,
                         json_pack("{s:s, s:s}", "code", refusal.error, "message", refusal.message));
     buf_release(&message);
+}
+
+/* A stream gets no final chunk, so that its reader cannot take it for complete. */
+void exchange_interrupt(struct exchange *exchange)
+{
+    const char *cause = exchange->server->is_draining
+                            ? "this gateway is stopping"
+                            : "the caller was revoked, or its credentials have changed or expired";
+
+    if (exchange->is_stream && !exchange_is_grpc(exchange))
+        exchange->transport->cut(exchange);
+    else if (exchange->arrived_us != 0)
+        exchange_refuse(exchange, REFUSAL_INTERRUPTED, "%s; the request may still take effect",
+                        cause);
+    else
+        exchange_refuse(exchange,
+                        exchange->server->is_draining ? REFUSAL_UNAVAILABLE
+                                                      : REFUSAL_WRONG_CREDENTIALS,
+                        "%s", cause);
+}
+
+void exchanges_end_caller(struct caller *caller)
+{
+    for (struct list_link *link = caller->exchanges.first; link != NULL; link = link->next)
+        exchange_interrupt(OWNER_OF(link, struct exchange, of_caller));
+    exchanges_release(caller->server);
+    while (caller->exchanges.first != NULL)
+        budget_detach(OWNER_OF(caller->exchanges.first, struct exchange, of_caller));
 }

@@ -7,10 +7,14 @@
 #ifndef APM2_GATEWAY_API_H
 #define APM2_GATEWAY_API_H
 
+#include <stdbool.h>
 #include <stddef.h>
+
+#define EXCHANGE_ARGUMENTS_MAX 4u
 
 struct caller;
 struct exchange;
+struct service_env;
 
 /* Why the server turns a request down: X(NAME, label of the metric, status, enum apm_err). */
 #define REFUSALS(X)                                                                                \
@@ -42,6 +46,7 @@ enum route_flag {
     ROUTE_WATCH = 4,      /* a caller with too many watches is refused before the handler runs */
     ROUTE_LARGE_BODY = 8, /* the body may have EXCHANGE_LARGE_BODY_BYTES_MAX */
     ROUTE_STREAMED = 16, /* gRPC: the handler runs before the messages; see exchange_next_message */
+    ROUTE_REPEATS = 32,  /* the values of a repeated parameter are joined with commas */
 };
 
 /* In a path, "{}" matches one segment and a final "{*}" the rest, with its slashes. Neither matches
@@ -64,7 +69,15 @@ struct api {
      * The server adds WWW-Authenticate, Allow and Retry-After. NULL: {"code", "message"}. */
     void (*refuse)(struct exchange *exchange, const struct refusal *refusal);
 
+    bool checks_key_rights; /* otherwise it gets no caller that has some */
+
+    size_t state_size; /* for all callers together; zeroed at first, and freed by the server */
+    /* Runs a few times a second. False: it is still loading, and /readyz fails. May be NULL. */
+    bool (*tend)(void *state, const struct service_env *env);
+
     size_t caller_state_size; /* see caller_state */
+    /* The caller's session has been opened, before any of its requests. May be NULL. */
+    void (*open_caller)(struct caller *caller, void *api_state);
     /* The caller is revoked, or the gateway stops. Its exchanges have been released. Cancel the
      * remaining calls, watches and timers: its session closes next. May be NULL. */
     void (*close_caller)(struct caller *caller, void *state);

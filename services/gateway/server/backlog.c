@@ -1,14 +1,14 @@
-/* What a client has yet to read of a stream or of a large answer. */
+#include "services/gateway/server/backlog.h"
+
 #include <stdlib.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "services/gateway/server/exchange_state.h"
-#include "services/gateway/server/server.h"
-#include "services/gateway/server/callers.h"
+#include "services/gateway/server/budget.h"
+#include "services/gateway/server/exchange.h"
+#include "services/gateway/server/timers.h"
 
-/* libmicrohttpd allocates a block for each response, but does not use it for chunks. */
-#define STREAM_BLOCK_BYTES 1024u
-#define ANSWER_BLOCK_BYTES (32u * 1024u)
+#define PARK_AFTER_MS 1000u
 
 struct piece {
     struct list_link link;
@@ -16,27 +16,72 @@ struct piece {
     uint8_t bytes[];
 };
 
-/* `sign` is 1 or -1. */
+/* `sign` is 1 or -1. An unread answer also keeps its exchange. */
 static void count(struct exchange *exchange, const struct piece *piece, int sign)
 {
-    uint64_t n_bytes = (uint64_t)sign * (sizeof(*piece) + piece->size);
+    const enum charge_kind kind = piece->size > EXCHANGE_BULK_BYTES ? CHARGE_BULK : CHARGE_UNREAD;
+    const size_t size = piece->size + (exchange->is_stream ? sizeof(*piece) : sizeof(*exchange));
 
     exchange->backlog_bytes += (size_t)sign * piece->size;
-    if (piece->size <= EXCHANGE_BULK_BYTES || (exchange->grpc == NULL && !exchange->is_stream)) {
-        exchange_charge(exchange, n_bytes);
+    budget_set(exchange, kind, exchange->charges[kind].n_bytes + (uint64_t)sign * size);
+}
+
+/* ---- clients that pause ---- */
+
+static bool holds_up_others(const struct exchange *exchange, enum charge_kind kind)
+{
+    const struct charge *charge = &exchange->charges[kind];
+
+    return charge->n_bytes > 0 && charge->account != ACCOUNT_PARKED &&
+           !budget_fits(exchange, charge->account, 1);
+}
+
+/* A client with a stream may pause for any time. Its backlog moves to an account for which nobody
+ * waits. It is cut off only if that account is full, and it holds up its caller's other clients. */
+static void look_at_reader(void *state)
+{
+    struct exchange *exchange = state;
+    const bool may_pause = exchange->caller != NULL && exchange->connection->n_streams > 0 &&
+                           !exchange->server->is_draining;
+
+    if (may_pause && budget_fits(exchange, ACCOUNT_PARKED, exchange->backlog_bytes)) {
+        budget_move(exchange, CHARGE_UNREAD, ACCOUNT_PARKED);
+        budget_move(exchange, CHARGE_BULK, ACCOUNT_PARKED);
+    }
+    if (clock_mono_ms() < exchange->taken_ms + CONNECTION_STALL_MS ||
+        (may_pause && !holds_up_others(exchange, CHARGE_UNREAD) &&
+         !holds_up_others(exchange, CHARGE_BULK))) {
+        timer_set(&exchange->stall, exchange->server, PARK_AFTER_MS, look_at_reader, exchange);
         return;
     }
-    exchange->n_bulk_bytes += n_bytes;
-    if (exchange->caller != NULL)
-        exchange->caller->n_bulk_bytes += n_bytes;
+    metric_add(exchange->server->env->metrics, METRIC_gateway_cut_total, LABEL_slow_reader, 1);
+    exchange->transport->cut(exchange);
+    backlog_drop(exchange);
 }
+
+static void count_as_unread(struct exchange *exchange)
+{
+    budget_move(exchange, CHARGE_UNREAD, exchange->is_stream ? ACCOUNT_MESSAGES : ACCOUNT_WORK);
+    budget_move(exchange, CHARGE_BULK, ACCOUNT_BULK);
+}
+
+static void begin_backlog(struct exchange *exchange)
+{
+    exchange->taken_ms = clock_mono_ms();
+    timer_set(&exchange->stall, exchange->server, PARK_AFTER_MS, look_at_reader, exchange);
+}
+
+/* ---- pieces ---- */
 
 uint8_t *backlog_extend(struct exchange *exchange, size_t size)
 {
     struct piece *piece = mem_resize(NULL, sizeof(*piece) + size);
 
     *piece = (struct piece){.size = size};
+    if (exchange->backlog.first == NULL)
+        begin_backlog(exchange);
     list_append(&exchange->backlog, &piece->link);
+    count_as_unread(exchange); /* a parked backlog that grows has to fit anew */
     count(exchange, piece, 1);
     return piece->bytes;
 }
@@ -51,6 +96,8 @@ static void drop(struct exchange *exchange, struct piece *piece)
     count(exchange, piece, -1);
     list_remove(&piece->link);
     free(piece);
+    if (exchange->backlog.first == NULL)
+        timer_cancel(&exchange->stall);
 }
 
 void backlog_drop(struct exchange *exchange)
@@ -61,51 +108,14 @@ void backlog_drop(struct exchange *exchange)
     }
 }
 
-void backlog_refill(struct exchange *exchange)
-{
-    if (exchange->backlog.first != NULL || !exchange->is_full)
-        return;
-    exchange->is_full = false;
-    if (exchange->is_over || exchange->has_room == NULL)
-        return;
-    exchange->has_room(exchange->state);
-    exchanges_release(exchange->server);
-}
-
 size_t backlog_take(struct exchange *exchange, void *out, size_t capacity)
 {
     struct piece *piece = OWNER_OF(exchange->backlog.first, struct piece, link);
     size_t left = piece->size - piece->n_taken, size = left < capacity ? left : capacity;
     memcpy(out, piece->bytes + piece->n_taken, size);
     piece->n_taken += size;
+    exchange->taken_ms = clock_mono_ms();
     if (size == left)
         drop(exchange, piece);
     return size;
-}
-
-/* One call makes one chunk, so it never takes from two pieces. */
-static ssize_t on_writable(void *state, uint64_t position, char *out, size_t capacity)
-{
-    struct exchange *exchange = state;
-
-    (void)position;
-    backlog_refill(exchange);
-    if (exchange->connection->rank == RANK_CUT)
-        return MHD_CONTENT_READER_END_WITH_ERROR;
-    if (exchange->backlog.first == NULL && exchange->is_over)
-        return MHD_CONTENT_READER_END_OF_STREAM;
-    if (exchange->backlog.first == NULL) {
-        connection_suspend(exchange->connection);
-        exchanges_release(exchange->server);
-        return 0;
-    }
-    connection_enter(exchange->connection, PHASE_WRITING);
-    return (ssize_t)backlog_take(exchange, out, capacity);
-}
-
-struct MHD_Response *backlog_response(struct exchange *exchange, uint64_t size)
-{
-    return MHD_create_response_from_callback(
-        size, size == MHD_SIZE_UNKNOWN ? STREAM_BLOCK_BYTES : ANSWER_BLOCK_BYTES, on_writable,
-        exchange, NULL);
 }

@@ -11,15 +11,20 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
-#include "services/gateway/server/server.h"
-#include "services/gateway/server/timers.h"
 #include "services/gateway/server/admission.h"
-#include "services/gateway/server/exchange_state.h"
-#include "common/platform/os/clock.h"
+#include "services/gateway/server/caller_session.h"
+#include "services/gateway/server/exchange_life.h"
+#include "services/gateway/server/probe.h"
+#include "services/gateway/server/timers.h"
+#include "services/gateway/server/token_check.h"
 
 #define LOOK_MS 1000u
 
-/* ---- finding ---- */
+static void drop_caller(struct caller **caller)
+{
+    probe_forget(&(*caller)->server->probe, *caller);
+    caller_close(caller);
+}
 
 static struct caller **place_of(struct callers *callers, const char *name)
 {
@@ -27,35 +32,6 @@ static struct caller **place_of(struct callers *callers, const char *name)
         if (strcmp(callers->list[i]->file.name, name) == 0)
             return &callers->list[i];
     return NULL;
-}
-
-struct caller *callers_find_name(const struct callers *callers, const char *name)
-{
-    for (uint32_t i = 0; i < callers->n; i++)
-        if (callers->list[i]->is_usable && strcmp(callers->list[i]->file.name, name) == 0)
-            return callers->list[i];
-    return NULL;
-}
-
-struct caller *callers_find_credential(const struct callers *callers,
-                                       const struct caller_credential *credential)
-{
-    uint64_t now_ms = clock_wall_ms();
-
-    for (uint32_t i = 0; i < callers->n; i++)
-        if (callers->list[i]->is_usable &&
-            now_ms < caller_file_accepts_until(&callers->list[i]->file, credential))
-            return callers->list[i];
-    return NULL;
-}
-
-bool callers_use_certificates(const struct callers *callers)
-{
-    for (uint32_t i = 0; i < callers->n; i++)
-        if (callers->list[i]->is_usable && (callers->list[i]->file.has_certificate ||
-                                            callers->list[i]->file.previous.is_certificate))
-            return true;
-    return false;
 }
 
 /* ---- reading the folder ---- */
@@ -119,7 +95,8 @@ static bool is_same_caller(const struct caller *old, const struct caller *fresh)
         is_same |= strcmp(old->file.capability, fresh->file.former[i]) == 0;
     return is_same && old->is_usable && fresh->is_usable &&
            strcmp(old->file.space, fresh->file.space) == 0 &&
-           strcmp(old->file.prefix, fresh->file.prefix) == 0;
+           strcmp(old->file.prefix, fresh->file.prefix) == 0 &&
+           memcmp(&old->file.key_rights, &fresh->file.key_rights, sizeof(struct key_rights)) == 0;
 }
 
 static void update(struct caller *caller, const struct caller *fresh)
@@ -140,7 +117,7 @@ static void replace(struct caller **place, struct caller *fresh)
         return;
     }
     if (*place != NULL)
-        caller_close(place);
+        drop_caller(place);
     *place = fresh;
     if (fresh->is_usable)
         LOG_INFO("caller_loaded", F_STR("caller", fresh->file.name),
@@ -157,6 +134,8 @@ static bool look_at(struct server *server, const char *name)
     if (place == NULL && callers->n == CALLERS_MAX)
         return false;
     if (place == NULL || !hash_eq(&version, &(*place)->version)) {
+        callers->have_changed = true;
+        callers->n_changes++;
         struct caller *fresh = load(server, name, &version);
         replace(place != NULL ? place : &callers->list[callers->n++], fresh);
     }
@@ -172,10 +151,12 @@ static void drop_unseen(struct callers *callers)
             caller->is_seen = false;
             continue;
         }
+        callers->have_changed = true;
+        callers->n_changes++;
         LOG_INFO("caller_removed", F_STR("caller", caller->file.name));
         callers->list[i] = callers->list[--callers->n];
         callers->list[callers->n] = NULL;
-        caller_close(&caller);
+        drop_caller(&caller);
     }
 }
 
@@ -202,6 +183,9 @@ static void look(void *state)
     /* A shortage says nothing about the folder. Any other failure revokes all callers. */
     if (why != EMFILE && why != ENFILE && why != ENOMEM)
         drop_unseen(callers);
+    if (callers->have_changed)
+        tokens_follow_callers(server);
+    callers->have_changed = false;
     complain(callers, why != 0 ? strerror(why) : has_room ? NULL : "it has too many callers");
     if (callers->inotify_fd >= 0)
         (void)inotify_add_watch(callers->inotify_fd, callers->dir,
@@ -253,7 +237,8 @@ void callers_stop(struct server *server)
         return;
     timer_cancel(&callers->timer);
     while (callers->n > 0)
-        caller_close(&callers->list[--callers->n]);
+        drop_caller(&callers->list[--callers->n]);
+    tokens_follow_callers(server);
     callers_collect(callers, true);
     if (callers->inotify_fd >= 0) {
         loop_remove_fd(server->env->loop, callers->inotify_fd);

@@ -1,18 +1,21 @@
-/* One connection: its deadlines, its hang-up and its end. */
-#include <arpa/inet.h>
+#include "services/gateway/server/connection.h"
+
 #include <errno.h>
 #include <fcntl.h>
+#include <microhttpd.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "services/gateway/server/exchange_state.h"
-#include "services/gateway/server/server.h"
+#include "services/gateway/server/exchange_life.h"
+#include "services/gateway/server/handshakes.h"
 #include "services/gateway/server/timers.h"
-#include "services/gateway/server/http2.h"
 
+#define VANISHED_MS 55000u
+#define VANISHED_TRIES 3u
 #define LINGER_MS 2000u
 #define LINGER_READ_BYTES (256u * 1024u)
 
@@ -46,7 +49,8 @@ void connection_wake(struct connection *connection)
     struct connections *connections = &connection->server->connections;
 
     if (connection->http2 != NULL) {
-        http2_wake(connection->http2);
+        if (connection->in_due.list == NULL)
+            list_append(&connections->due, &connection->in_due);
         return;
     }
     if (connection->is_suspended)
@@ -86,14 +90,6 @@ void connection_suspend(struct connection *connection)
     connection->is_suspended = true;
 }
 
-gnutls_session_t connection_tls_session(const struct connection *connection)
-{
-    if (connection->http2 != NULL)
-        return http2_tls_session(connection->http2);
-    return MHD_get_connection_info(connection->http, MHD_CONNECTION_INFO_GNUTLS_SESSION)
-        ->tls_session;
-}
-
 void connection_send_last(struct connection *connection, unsigned status, enum apm_err err,
                           const char *message)
 {
@@ -106,7 +102,7 @@ void connection_send_last(struct connection *connection, unsigned status, enum a
                             status, MHD_get_reason_phrase_for(status), strlen(body), body);
 
     if (connection->tls != NULL)
-        (void)gnutls_record_send(connection_tls_session(connection), text, strlen(text));
+        (void)gnutls_record_send(connection->tls_session, text, strlen(text));
     else
         (void)send(connection->fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT);
     free(text);
@@ -115,20 +111,47 @@ void connection_send_last(struct connection *connection, unsigned status, enum a
 
 /* ---- deadlines ---- */
 
-static void on_deadline(void *state)
+void connection_drop_output(const struct connection *connection)
 {
     static const struct linger reset = {.l_onoff = 1, .l_linger = 0};
+
+    (void)setsockopt(connection->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+}
+
+/* TCP_USER_TIMEOUT would also close the connection of a living host whose program has paused. */
+static bool has_vanished(const struct connection *connection)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof(info);
+
+    return getsockopt(connection->fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+           info.tcpi_last_ack_recv >= VANISHED_MS &&
+           (info.tcpi_retransmits >= VANISHED_TRIES || info.tcpi_probes >= VANISHED_TRIES);
+}
+
+static bool may_wait(const struct connection *connection)
+{
+    return connection->phase == PHASE_WAITING ||
+           (connection->phase == PHASE_WRITING && connection->n_streams > 0 &&
+            !connection->server->is_draining);
+}
+
+static void on_deadline(void *state)
+{
     struct connection *connection = state;
     struct metrics *metrics = connection->server->env->metrics;
 
+    if (may_wait(connection) && !has_vanished(connection)) {
+        connection_enter(connection, connection->phase);
+        return;
+    }
     if (connection->phase == PHASE_NEW || connection->phase == PHASE_READING) {
         metric_add(metrics, METRIC_gateway_cut_total, LABEL_slow_request, 1);
         connection_send_last(connection, MHD_HTTP_REQUEST_TIMEOUT, APM_ERR_TIMED_OUT,
                              "the whole request has to arrive within 5 seconds");
     } else if (connection->phase == PHASE_WRITING) {
         metric_add(metrics, METRIC_gateway_cut_total, LABEL_slow_reader, 1);
-        /* Or the kernel would keep the unread bytes for minutes. */
-        (void)setsockopt(connection->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+        connection_drop_output(connection);
     }
     connection_cut(connection);
 }
@@ -136,9 +159,9 @@ static void on_deadline(void *state)
 void connection_enter(struct connection *connection, enum connection_phase phase)
 {
     static const uint64_t limits_ms[] = {
-        [PHASE_NEW] = CONNECTION_REQUEST_MS, [PHASE_READING] = CONNECTION_REQUEST_MS,
-        [PHASE_WAITING] = CLOCK_NEVER,       [PHASE_WRITING] = CONNECTION_STALL_MS,
-        [PHASE_IDLE] = CONNECTION_IDLE_MS,   [PHASE_LINGERING] = LINGER_MS,
+        [PHASE_NEW] = CONNECTION_REQUEST_MS,   [PHASE_READING] = CONNECTION_REQUEST_MS,
+        [PHASE_WAITING] = CONNECTION_STALL_MS, [PHASE_WRITING] = CONNECTION_STALL_MS,
+        [PHASE_IDLE] = CONNECTION_IDLE_MS,     [PHASE_LINGERING] = LINGER_MS,
     };
     bool keeps_deadline = connection->phase == PHASE_NEW && phase == PHASE_READING;
 
@@ -194,17 +217,4 @@ void connection_linger(struct connection *connection)
     (void)epoll_ctl(peers_fd, EPOLL_CTL_ADD, fd, &event);
     connection_set_rank(connection, RANK_STRANGER);
     connection_enter(connection, PHASE_LINGERING);
-}
-
-void socket_address_text(const union socket_address *address, char ret_text[INET6_ADDRSTRLEN])
-{
-    const struct in6_addr *v6 = &address->v6.sin6_addr;
-
-    ret_text[0] = 0;
-    if (address->any.sa_family == AF_INET)
-        (void)inet_ntop(AF_INET, &address->v4.sin_addr, ret_text, INET6_ADDRSTRLEN);
-    else if (IN6_IS_ADDR_V4MAPPED(v6))
-        (void)inet_ntop(AF_INET, &v6->s6_addr[12], ret_text, INET6_ADDRSTRLEN);
-    else
-        (void)inet_ntop(AF_INET6, v6, ret_text, INET6_ADDRSTRLEN);
 }

@@ -10,9 +10,11 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "services/gateway/server/exchange_state.h"
-#include "services/gateway/server/request.h"
-#include "services/gateway/server/server.h"
+#include "services/gateway/server/caller_lookup.h"
+#include "services/gateway/server/connection.h"
+#include "services/gateway/server/exchange_life.h"
+#include "services/gateway/server/handshakes.h"
+#include "services/gateway/server/http1.h"
 #include "services/gateway/server/http2.h"
 #include "services/gateway/server/protocol.h"
 
@@ -21,6 +23,8 @@
 #define CONNECTION_BYTES (28u * 1024u)
 /* The kernel doubles it. Left alone, it grows to megabytes for a client that never reads. */
 #define SEND_BUFFER_BYTES (64 * 1024)
+/* Connections without credentials get this many places, or an eighth of all if that is more. */
+#define STRANGERS_MAX 4096u
 #define EVENTS_PER_TURN 64
 /* An answer to a suspended request takes one run to be queued, and more to be written. */
 #define RUNS_PER_TURN 3u
@@ -44,7 +48,8 @@ uint64_t connections_count(const struct connections *connections)
  * address whose handshakes fill that share gets no more room. */
 static bool make_room(struct connections *connections, const union socket_address *peer)
 {
-    if (handshakes_count_waiting(&connections->handshakes, peer) > connections->max / 8)
+    if (handshakes_count_waiting(&connections->handshakes, peer) >
+        connections_count(connections) / 8)
         return false;
     bool takes_stranger =
         connections->n[RANK_IDLE] == 0 || connections->n[RANK_STRANGER] > connections->max / 8;
@@ -57,7 +62,7 @@ static bool make_room(struct connections *connections, const union socket_addres
 }
 
 /* The watches of a host that has vanished end after about a minute: by keep-alive probes if the
- * connection is idle, and by the user timeout if it has unacknowledged data. */
+ * connection is idle, and by connection.c if it has unacknowledged data. */
 static void set_options(int fd)
 {
     static const struct {
@@ -68,7 +73,7 @@ static void set_options(int fd)
         {IPPROTO_TCP, TCP_KEEPIDLE, 30},
         {IPPROTO_TCP, TCP_KEEPINTVL, 10},
         {IPPROTO_TCP, TCP_KEEPCNT, 3},
-        {IPPROTO_TCP, TCP_USER_TIMEOUT, 60000},
+
         {IPPROTO_TCP, TCP_NODELAY, 1},
     };
 
@@ -85,7 +90,9 @@ bool connections_add(const struct listener *listener, int fd, const union socket
     struct connection fresh = {
         .server = server, .listener = listener, .fd = fd, .peer = *peer, .peer_size = peer_size};
 
-    if (connections_count(connections) >= connections->max) {
+    const uint64_t n_strangers = connections->n[RANK_STRANGER];
+    if (connections_count(connections) >= connections->max ||
+        (n_strangers >= STRANGERS_MAX && n_strangers > connections->max / 8)) {
         metric_add(server->env->metrics, METRIC_gateway_cut_total, LABEL_crowded, 1);
         if (!make_room(connections, peer)) {
             connection_send_last(&fresh, MHD_HTTP_SERVICE_UNAVAILABLE, APM_ERR_BUSY,
@@ -155,9 +162,12 @@ static void on_connection(void *state, struct MHD_Connection *http, void **conte
     server->connections.added = NULL;
     connection->http = http;
     *context = connection;
-    if (connection->listener->url.is_tls)
-        connection->tls = tls_serve(server->tls, connection_tls_session(connection),
+    if (connection->listener->url.is_tls) {
+        connection->tls_session =
+            MHD_get_connection_info(http, MHD_CONNECTION_INFO_GNUTLS_SESSION)->tls_session;
+        connection->tls = tls_serve(server->tls, connection->tls_session,
                                     callers_use_certificates(&server->callers));
+    }
     if (epoll_ctl(server->connections.peers_fd, EPOLL_CTL_MOD, connection->fd, &event) != 0)
         connection_cut(connection);
 }
@@ -211,6 +221,7 @@ static void run_handshakes(struct connections *connections)
     uint64_t until_us = clock_mono_us() + HANDSHAKES_SLICE_US;
 
     while (handshakes_resume_next(&connections->handshakes)) {
+        connection_wake(connections->handshakes.resumed);
         if (connections->handshakes.resumed->http2 != NULL)
             http2_shake_hands(connections->handshakes.resumed->http2);
         else
@@ -269,11 +280,11 @@ static bool start_daemon(struct server *server, struct http_daemon *http, bool i
 
     /* Without TLS, the options end where those of TLS begin. */
     http->daemon = MHD_start_daemon(
-        flags | (is_tls ? MHD_USE_TLS : 0), 0, NULL, NULL, request_on_data, NULL,
+        flags | (is_tls ? MHD_USE_TLS : 0), 0, NULL, NULL, http1_on_data, NULL,
         MHD_OPTION_CONNECTION_LIMIT, (unsigned)INT32_MAX, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
         (size_t)CONNECTION_BYTES, MHD_OPTION_NOTIFY_CONNECTION, on_connection, server,
-        MHD_OPTION_URI_LOG_CALLBACK, request_on_line, NULL, MHD_OPTION_UNESCAPE_CALLBACK,
-        request_keep_escapes, NULL, MHD_OPTION_NOTIFY_COMPLETED, request_on_end, NULL,
+        MHD_OPTION_URI_LOG_CALLBACK, http1_on_line, NULL, MHD_OPTION_UNESCAPE_CALLBACK,
+        http1_keep_escapes, NULL, MHD_OPTION_NOTIFY_COMPLETED, http1_on_end, NULL,
         is_tls ? MHD_OPTION_HTTPS_PRIORITIES : MHD_OPTION_END, TLS_PRIORITIES,
         MHD_OPTION_HTTPS_CERT_CALLBACK, no_certificate, MHD_OPTION_END);
     if (http->daemon == NULL)
@@ -295,8 +306,10 @@ static uint64_t connections_max(const struct conf *conf)
                                                                : limit.rlim_cur / 2;
     if (possible >= wanted)
         return wanted;
-    LOG_WARN("fewer_connections", F_U64("connections", possible),
-             F_STR("hint", "raise the limit on open files, or lower gateway_connections"));
+    if (possible < STRANGERS_MAX ||
+        strcmp(conf_origin(conf, SETTING_gateway_connections), "default") != 0)
+        LOG_WARN("fewer_connections", F_U64("connections", possible),
+                 F_STR("hint", "raise the limit on open files, or lower gateway_connections"));
     return possible;
 }
 

@@ -20,7 +20,6 @@
 #define EXCHANGE_LARGE_BODY_BYTES_MAX (2304u * 1024u) /* 1.5 MiB in base64, and names */
 #define EXCHANGE_ANSWER_BYTES_MAX (16u * 1024u * 1024u)
 #define EXCHANGE_BACKLOG_BYTES_MAX (256u * 1024u)
-#define EXCHANGE_ARGUMENTS_MAX 4u
 
 struct exchange;
 
@@ -28,6 +27,8 @@ struct exchange;
 
 /* NULL only for ROUTE_OPEN, and in an API's `refuse`. */
 struct caller *exchange_caller(const struct exchange *exchange);
+/* The claim `sub` of its OIDC token. NULL: it showed other credentials. */
+const char *exchange_subject(const struct exchange *exchange);
 /* NULL only in an API's `refuse`. */
 const struct route *exchange_route(const struct exchange *exchange);
 /* What the route's i-th "{}" or "{*}" has matched. It is decoded, and UTF-8 without a 0 byte. */
@@ -48,6 +49,9 @@ uint64_t exchange_timeout_ms(const struct exchange *exchange);
 /* For a route that takes credentials in its body. NULL: they are wrong. Otherwise the password also
  * serves as token, in an Authorization header with or without "Bearer". */
 struct caller *exchange_sign_in(struct exchange *exchange, const char *name, const char *password);
+/* For wrong credentials: they name another caller, or have a token but not the bound name. */
+bool exchange_is_meant_for_us(const struct exchange *exchange, const char *name,
+                              const char *password);
 /* The listener takes requests without credentials. */
 bool exchange_is_listener_bound(const struct exchange *exchange);
 
@@ -58,8 +62,12 @@ const char *exchange_base_url(const struct exchange *exchange);
 const char *const *exchange_gateway_urls(const struct exchange *exchange);
 /* The settings in force. A reload replaces them, so do not keep the pointer. */
 const struct conf *exchange_conf(const struct exchange *exchange);
-/* As /readyz says: f + 1 validators have answered within the last seconds. */
+/* f + 1 validators have answered within the last seconds. */
 bool exchange_is_ready(const struct exchange *exchange);
+/* They have not for so long that it counts as an outage. */
+bool exchange_lacks_quorum(const struct exchange *exchange);
+/* The other half of /readyz: all APIs have loaded what they need at the start. */
+bool exchange_has_loaded(const struct exchange *exchange);
 /* The version of the rules in force a few seconds ago. UINT64_MAX: it is not known yet. */
 uint64_t exchange_rules(const struct exchange *exchange);
 /* Of genesis, for the chain's id and for checking proofs. */
@@ -71,7 +79,7 @@ struct apm2_cluster *exchange_cluster(const struct exchange *exchange);
  * for, and is the only notice of a hang-up. The server frees the bytes. */
 void *exchange_keep(struct exchange *exchange, size_t size, void (*release)(void *state));
 
-/* Counts memory against the caller's limit, at most until the exchange is freed. */
+/* Counts memory against the caller's limit, at most until the exchange is over. */
 void exchange_charge(struct exchange *exchange, uint64_t n_bytes);
 void exchange_refund(struct exchange *exchange, uint64_t n_bytes);
 bool exchange_fits(const struct exchange *exchange, uint64_t n_bytes);
@@ -79,10 +87,12 @@ bool exchange_fits(const struct exchange *exchange, uint64_t n_bytes);
 /* ---- answers ---- */
 
 /* Answers and messages above this size have a budget of their own, so that they never crowd out a
- * caller's small requests. Over HTTP/1, that holds only for the messages of streams. */
+ * caller's small requests. */
 #define EXCHANGE_BULK_BYTES (64u * 1024u)
 /* False: the caller has yet to read too many of them. Try again later. */
 bool exchange_has_bulk_room(const struct exchange *exchange);
+/* Likewise for a message of a stream, of any size. */
+bool exchange_can_afford(const struct exchange *exchange, size_t size);
 /* An exchange without that room asks again after this time. */
 #define EXCHANGE_BULK_PAUSE_MS 20u
 
@@ -120,7 +130,7 @@ void exchange_uncount_watch(struct exchange *exchange);
 /* Take the next item from a watch only while this is true; otherwise wait for `has_room`. */
 bool exchange_has_room(const struct exchange *exchange);
 /* One message, which is one HTTP chunk unless it exceeds about 26 KiB. False: the exchange is over,
- * perhaps because EXCHANGE_BACKLOG_BYTES_MAX were unread before this message. */
+ * perhaps because EXCHANGE_BACKLOG_BYTES_MAX of small messages were unread. */
 bool exchange_send(struct exchange *exchange, struct span message);
 /* Compact, and followed by a newline. Takes the reference. */
 bool exchange_send_json(struct exchange *exchange, json_t *message);
@@ -130,7 +140,8 @@ void exchange_end_stream(struct exchange *exchange);
 /* ---- gRPC: exchange_body is the request's message, and these replace the answers above ---- */
 
 bool exchange_is_grpc(const struct exchange *exchange);
-/* For ROUTE_STREAMED. The message is valid until the running callback returns. False: none waits.
+/* For ROUTE_STREAMED. The message is valid until the next call, or until the running callback
+ * returns. False: none waits.
  */
 bool exchange_next_message(struct exchange *exchange, struct span *ret_message);
 bool exchange_has_read_all(const struct exchange *exchange);

@@ -1,6 +1,7 @@
 #include "services/gateway/server/grpc.h"
 
 #include <endian.h>
+#include <microhttpd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,15 +10,22 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "services/gateway/server/admission.h"
-#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/answer.h"
+#include "services/gateway/server/backlog.h"
+#include "services/gateway/server/connection.h"
+#include "services/gateway/server/exchange_life.h"
+#include "services/gateway/server/gzip.h"
 #include "services/gateway/server/request.h"
-#include "services/gateway/server/server.h"
+#include "services/gateway/server/stream.h"
 #include "services/gateway/server/timers.h"
 
 #define PREFIX_BYTES 5u /* a flag for compression, and the message's size */
 #define KEPT_VALUE_BYTES_MAX 512u
 #define STATUS_TEXT_BYTES_MAX 2048u
 #define CONTENT_TYPE "application/grpc"
+#define ENCODINGS "identity,gzip,deflate"
+/* What a call takes here and in nghttp2, roughly. */
+#define CALL_BYTES 1536u
 #define METADATA "Grpc-Metadata-"
 
 enum {
@@ -29,14 +37,32 @@ enum {
 };
 
 static const char *const header_names[GRPC_HEADERS] = {
-    ":path", ":authority", "content-type", "grpc-timeout", "authorization", "token", "hasleader"};
+    ":method",       ":scheme",      ":path",         ":authority", "content-type",
+    "grpc-encoding", "grpc-timeout", "authorization", "token",      "hasleader"};
 
-bool exchange_is_grpc(const struct exchange *exchange)
+static struct grpc_call *call_of(const struct exchange *exchange)
 {
-    return exchange->grpc != NULL;
+    return exchange->call;
 }
 
 /* ---- life ---- */
+
+/* Clients take a closed connection and REFUSED_STREAM for "unavailable", and resume their watches.
+ * They would also repeat a call that may have taken effect, so that gets another code. */
+static void cut(struct exchange *exchange)
+{
+    struct grpc_call *call = call_of(exchange);
+
+    call->code = CODE_UNAVAILABLE;
+    if (exchange->server->is_draining)
+        connection_cut(exchange->connection);
+    else
+        (void)nghttp2_submit_rst_stream(call->session, 0, call->id,
+                                        exchange->is_stream ? NGHTTP2_REFUSED_STREAM
+                                                            : NGHTTP2_ENHANCE_YOUR_CALM);
+    exchange_finish(exchange);
+    connection_wake(exchange->connection);
+}
 
 static void on_stall(void *state)
 {
@@ -45,9 +71,7 @@ static void on_stall(void *state)
 
     metric_add(exchange->server->env->metrics, METRIC_gateway_cut_total,
                exchange->status != 0 ? LABEL_slow_reader : LABEL_slow_request, 1);
-    (void)nghttp2_submit_rst_stream(call->session, 0, call->id, NGHTTP2_ENHANCE_YOUR_CALM);
-    exchange_finish(exchange);
-    connection_wake(exchange->connection);
+    cut(exchange);
 }
 
 static void expect_progress(struct grpc_call *call, uint64_t within_ms)
@@ -55,23 +79,13 @@ static void expect_progress(struct grpc_call *call, uint64_t within_ms)
     timer_set(&call->stall, call->exchange->server, within_ms, on_stall, call);
 }
 
-struct grpc_call *grpc_call_new(struct connection *connection, nghttp2_session *session, int32_t id)
-{
-    struct grpc_call *call = mem_new(1, sizeof(*call));
-
-    call->exchange = exchange_new(connection);
-    call->exchange->grpc = call;
-    call->session = session;
-    call->id = id;
-    expect_progress(call, CONNECTION_REQUEST_MS);
-    return call;
-}
-
 void grpc_call_free(struct grpc_call *call)
 {
     exchange_free(call->exchange);
     timer_cancel(&call->deadline);
     timer_cancel(&call->stall);
+    timer_cancel(&call->tidy);
+    buf_release(&call->inflated);
     list_remove(&call->link);
     for (size_t i = 0; i < GRPC_HEADERS; i++)
         free(call->headers[i]);
@@ -95,12 +109,12 @@ static void send_status(struct grpc_call *call, bool is_alone)
     (void)snprintf(code, sizeof(code), "%u", call->code);
     const nghttp2_nv headers[] = {
         header_of(":status", "200"), header_of("content-type", CONTENT_TYPE),
-        header_of("grpc-status", code),
+        header_of("grpc-accept-encoding", ENCODINGS), header_of("grpc-status", code),
         header_of("grpc-message", call->message != NULL ? call->message : "")};
     if (is_alone)
         (void)nghttp2_submit_response(call->session, call->id, headers, N_ELEMENTS(headers), NULL);
     else
-        (void)nghttp2_submit_trailer(call->session, call->id, headers + 2, call->code != 0 ? 2 : 1);
+        (void)nghttp2_submit_trailer(call->session, call->id, headers + 3, call->code != 0 ? 2 : 1);
 }
 
 /* NOLINTNEXTLINE(readability-function-size): nghttp2 chooses the parameters */
@@ -114,11 +128,9 @@ static ssize_t on_writable(nghttp2_session *session, int32_t id, uint8_t *out, s
     (void)session, (void)id, (void)state;
     while (size < capacity && exchange->backlog.first != NULL)
         size += backlog_take(exchange, out + size, capacity - size);
-    backlog_refill(exchange);
-    if (exchange->backlog.first != NULL) {
-        expect_progress(call, CONNECTION_STALL_MS);
+    stream_refill(exchange);
+    if (exchange->backlog.first != NULL)
         return (ssize_t)size;
-    }
     timer_cancel(&call->stall);
     if (!exchange->is_over)
         return size > 0 ? (ssize_t)size : NGHTTP2_ERR_DEFERRED;
@@ -127,13 +139,16 @@ static ssize_t on_writable(nghttp2_session *session, int32_t id, uint8_t *out, s
     return (ssize_t)size;
 }
 
-void grpc_call_send_head(struct grpc_call *call)
+static void send_head(struct exchange *exchange, const char *content_type)
 {
+    struct grpc_call *call = call_of(exchange);
     const nghttp2_nv headers[] = {header_of(":status", "200"),
-                                  header_of("content-type", CONTENT_TYPE)};
+                                  header_of("content-type", CONTENT_TYPE),
+                                  header_of("grpc-accept-encoding", ENCODINGS)};
     const nghttp2_data_provider provider = {.source.ptr = call, .read_callback = on_writable};
 
-    answer_count(call->exchange, MHD_HTTP_OK);
+    (void)content_type;
+    answer_count(exchange, MHD_HTTP_OK);
     (void)nghttp2_submit_response(call->session, call->id, headers, N_ELEMENTS(headers), &provider);
     connection_wake(call->exchange->connection);
 }
@@ -143,20 +158,19 @@ static void resume(struct grpc_call *call)
 {
     if (call->exchange->backlog.first != NULL)
         return;
-    expect_progress(call, CONNECTION_STALL_MS);
     (void)nghttp2_session_resume_data(call->session, call->id);
     connection_wake(call->exchange->connection);
 }
 
-uint8_t *exchange_add_message(struct exchange *exchange, size_t size)
+static uint8_t *add_message(struct exchange *exchange, size_t size)
 {
     const uint32_t length = htobe32((uint32_t)size);
 
     if (exchange->is_over)
         return NULL;
     if (exchange->status == 0)
-        grpc_call_send_head(exchange->grpc);
-    resume(exchange->grpc);
+        send_head(exchange, NULL);
+    resume(call_of(exchange));
     uint8_t *out = backlog_extend(exchange, PREFIX_BYTES + size);
     stream_note_backlog(exchange);
     out[0] = 0;
@@ -164,9 +178,9 @@ uint8_t *exchange_add_message(struct exchange *exchange, size_t size)
     return out + PREFIX_BYTES;
 }
 
-void exchange_end_call(struct exchange *exchange, unsigned code, const char *message)
+static void end_call(struct exchange *exchange, unsigned code, const char *message)
 {
-    struct grpc_call *call = exchange->grpc;
+    struct grpc_call *call = call_of(exchange);
     struct buf text;
 
     if (exchange->is_over)
@@ -183,6 +197,8 @@ void exchange_end_call(struct exchange *exchange, unsigned code, const char *mes
                                    : MHD_HTTP_BAD_REQUEST);
         send_status(call, true);
     }
+    if (exchange->backlog.first == NULL)
+        expect_progress(call, CONNECTION_STALL_MS);
     resume(call);
     exchange_finish(exchange);
 }
@@ -194,20 +210,33 @@ bool grpc_call_on_header(struct grpc_call *call, struct span name, struct span v
     /* No valid value is so long, so a cut one is refused as well. */
     int size = (int)(value.size < KEPT_VALUE_BYTES_MAX ? value.size : KEPT_VALUE_BYTES_MAX);
 
-    for (size_t i = 0; i < GRPC_HEADERS; i++)
-        if (call->headers[i] == NULL && span_eq(name, log_text(header_names[i])))
-            call->headers[i] = memcpy(mem_new(1, (size_t)size + 1), value.data, (size_t)size);
+    const bool is_pseudo = name.size > 0 && name.data[0] == ':';
+    size_t i = 0;
+
+    while (i < GRPC_HEADERS && !span_eq(name, log_text(header_names[i])))
+        i++;
+    const bool is_kept = i < GRPC_HEADERS && call->headers[i] == NULL;
+    if (is_kept)
+        call->headers[i] = memcpy(mem_new(1, (size_t)size + 1), value.data, (size_t)size);
+    /* RFC 9113, 8.2 and 8.3. http2.c has to turn nghttp2's own checks off. */
+    call->is_malformed |= (is_pseudo && (!is_kept || call->has_plain_header)) ||
+                          !nghttp2_check_header_name(name.data, name.size) ||
+                          memchr(value.data, 0, value.size) != NULL ||
+                          span_eq(name, log_text("connection")) ||
+                          span_eq(name, log_text("transfer-encoding"));
+    call->has_plain_header |= !is_pseudo;
     call->n_header_bytes += name.size + value.size;
     return call->n_header_bytes <= GRPC_HEADER_BYTES_MAX;
 }
 
-const char *grpc_call_header(const struct grpc_call *call, const char *name)
+/* Metadata has the names under which etcd's JSON API takes it. */
+static const char *header(const struct exchange *exchange, const char *name)
 {
     if (strncmp(name, METADATA, strlen(METADATA)) == 0)
         name += strlen(METADATA);
     for (size_t i = 0; i < GRPC_HEADERS; i++)
         if (strcasecmp(name, header_names[i]) == 0)
-            return call->headers[i];
+            return call_of(exchange)->headers[i];
     return NULL;
 }
 
@@ -254,22 +283,40 @@ static bool is_streamed(const struct exchange *exchange)
     return (exchange->route->flags & ROUTE_STREAMED) != 0;
 }
 
-static void refuse_content(struct grpc_call *call)
+/* The status of HTTP for a request that is no call of gRPC, or 0. */
+static unsigned judge_head(const struct grpc_call *call)
 {
-    const nghttp2_nv status = header_of(":status", "415");
+    const char *type = call->headers[GRPC_CONTENT_TYPE], *method = call->headers[GRPC_METHOD];
 
-    answer_count(call->exchange, MHD_HTTP_UNSUPPORTED_MEDIA_TYPE);
-    (void)nghttp2_submit_response(call->session, call->id, &status, 1, NULL);
+    if (call->is_malformed || method == NULL || call->headers[GRPC_PATH] == NULL)
+        return MHD_HTTP_BAD_REQUEST;
+    if (type == NULL || strcspn(type, "+;") != strlen(CONTENT_TYPE) ||
+        strncmp(type, CONTENT_TYPE, strlen(CONTENT_TYPE)) != 0)
+        return MHD_HTTP_UNSUPPORTED_MEDIA_TYPE;
+    return strcmp(method, "POST") != 0 ? MHD_HTTP_METHOD_NOT_ALLOWED : 0;
+}
+
+static void refuse_head(struct grpc_call *call, unsigned status)
+{
+    char text[12];
+
+    (void)snprintf(text, sizeof(text), "%u", status);
+    const nghttp2_nv headers[] = {header_of(":status", text), header_of("allow", "POST")};
+    answer_count(call->exchange, status);
+    (void)nghttp2_submit_response(call->session, call->id, headers, N_ELEMENTS(headers), NULL);
     exchange_finish(call->exchange);
 }
+
+static void go_on(struct grpc_call *call);
 
 void grpc_call_on_head(struct grpc_call *call)
 {
     struct exchange *exchange = call->exchange;
-    const char *type = call->headers[GRPC_CONTENT_TYPE], *path = call->headers[GRPC_PATH];
+    const char *path = call->headers[GRPC_PATH];
+    const unsigned status = judge_head(call);
 
-    if (type == NULL || path == NULL || strncmp(type, CONTENT_TYPE, strlen(CONTENT_TYPE)) != 0) {
-        refuse_content(call);
+    if (status != 0) {
+        refuse_head(call, status);
         return;
     }
     if (!find_route(exchange, path)) {
@@ -287,104 +334,240 @@ void grpc_call_on_head(struct grpc_call *call)
         return;
     if (call->headers[GRPC_TIMEOUT] != NULL)
         set_deadline(call, call->headers[GRPC_TIMEOUT]);
-    if (!is_streamed(exchange))
-        return;
-    timer_cancel(&call->stall);
-    request_handle(exchange);
+    go_on(call);
 }
 
 /* ---- the request's messages ---- */
 
-/* False: the next message is not whole yet, or has been refused. */
-static bool peek_message(struct exchange *exchange, struct span *ret_message)
+static size_t message_max(const struct exchange *exchange)
 {
-    size_t n_left = exchange->body.size - exchange->grpc->n_read;
+    return exchange->caller != NULL ? GRPC_MESSAGE_BYTES_MAX : REQUEST_STRANGER_BYTES_MAX;
+}
+
+static void refuse_size(struct exchange *exchange)
+{
+    end_call(exchange, CODE_EXHAUSTED,
+             "grpc: received message larger than max (2 MiB, or 4 KiB without credentials)");
+}
+
+static size_t n_unread(const struct grpc_call *call)
+{
+    return call->exchange->body.size - call->n_read;
+}
+
+/* Of the next message with its prefix. 0: it is not known yet, or the call is over. */
+static size_t next_size(const struct grpc_call *call)
+{
+    struct exchange *exchange = call->exchange;
     uint32_t length;
 
-    if (exchange->is_over || n_left < PREFIX_BYTES)
-        return false;
-    const uint8_t *at = exchange->body.data + exchange->grpc->n_read;
-    memcpy(&length, at + 1, sizeof(length));
-    length = be32toh(length);
-    if (at[0] != 0)
-        exchange_end_call(exchange, CODE_UNIMPLEMENTED, "apm2: unimplemented: compressed messages");
-    else if (length >
-             (exchange->caller != NULL ? GRPC_MESSAGE_BYTES_MAX : REQUEST_STRANGER_BYTES_MAX))
-        exchange_end_call(
-            exchange, CODE_EXHAUSTED,
-            "grpc: received message larger than max (2 MiB, or 4 KiB without credentials)");
-    *ret_message = span_of(at + PREFIX_BYTES, length);
-    return !exchange->is_over && length <= n_left - PREFIX_BYTES;
+    if (exchange->is_over || n_unread(call) < PREFIX_BYTES)
+        return 0;
+    memcpy(&length, exchange->body.data + call->n_read + 1, sizeof(length));
+    if (be32toh(length) <= message_max(exchange))
+        return PREFIX_BYTES + be32toh(length);
+    refuse_size(exchange);
+    return 0;
 }
 
-bool exchange_next_message(struct exchange *exchange, struct span *ret_message)
+/* Lets the client send the next message whole, and a window beyond it. */
+static void open_window(struct grpc_call *call)
 {
-    if (!peek_message(exchange, ret_message)) {
-        if (exchange->grpc->has_ended && !exchange_has_read_all(exchange))
-            exchange_end_call(exchange, CODE_INTERNAL, "apm2: the stream ends inside a message");
-        return false;
-    }
-    exchange->grpc->n_read += PREFIX_BYTES + ret_message->size;
-    return admission_check_rate(exchange, exchange->caller, 1 + ret_message->size / KIB);
-}
+    const uint64_t end = call->exchange->n_received - n_unread(call) + next_size(call);
+    const uint64_t wanted = end + (uint64_t)GRPC_WINDOW_BYTES;
 
-bool exchange_has_read_all(const struct exchange *exchange)
-{
-    return exchange->grpc->has_ended && exchange->grpc->n_read == exchange->body.size;
-}
-
-static void drop_read(struct grpc_call *call)
-{
-    struct buf *body = &call->exchange->body;
-
-    if (call->n_read == 0 || call->n_read < body->size / 2)
+    if (call->has_ended || call->n_allowed >= end + GRPC_WINDOW_BYTES / 4)
         return;
-    exchange_refund(call->exchange, call->n_read);
+    (void)nghttp2_submit_window_update(call->session, 0, call->id,
+                                       (int32_t)(wanted - call->n_allowed));
+    call->n_allowed = wanted;
+    connection_wake(call->exchange->connection);
+}
+
+/* Takes the next message, which is whole. The call may be over afterwards. */
+static struct span take_message(struct grpc_call *call)
+{
+    struct exchange *exchange = call->exchange;
+    const uint8_t *prefix = exchange->body.data + call->n_read;
+    const struct span message = span_of(prefix + PREFIX_BYTES, next_size(call) - PREFIX_BYTES);
+    const char *encoding = call->headers[GRPC_ENCODING];
+    enum gzip_result result = GZIP_OK;
+
+    call->n_read += PREFIX_BYTES + message.size;
+    if (prefix[0] == 0)
+        return message;
+    buf_release(&call->inflated);
+    buf_init(&call->inflated, message_max(exchange));
+    if (prefix[0] != 1 || encoding == NULL || strcmp(encoding, "identity") == 0)
+        end_call(exchange, CODE_INTERNAL, "apm2: the message's flag does not match grpc-encoding");
+    else if (strcmp(encoding, "gzip") != 0 && strcmp(encoding, "deflate") != 0)
+        end_call(exchange, CODE_UNIMPLEMENTED, "apm2: unimplemented: this compression; use gzip");
+    else
+        result = gzip_inflate(message, &call->inflated);
+    if (result == GZIP_TOO_LARGE)
+        refuse_size(exchange);
+    else if (result == GZIP_DAMAGED)
+        end_call(exchange, CODE_INTERNAL, "apm2: the compressed message is damaged");
+    return span_of(buf_str(&call->inflated), call->inflated.size);
+}
+
+static void decode(struct exchange *exchange)
+{
+    struct grpc_call *call = call_of(exchange);
+
+    if (is_streamed(exchange))
+        return;
+    if (exchange->body.data[0] == 0) {
+        buf_consume(&exchange->body, PREFIX_BYTES);
+        return;
+    }
+    (void)take_message(call);
+    buf_release(&exchange->body);
+    exchange->body = call->inflated;
+    call->inflated = (struct buf){.data = NULL};
+}
+
+static void drop_read(void *state)
+{
+    struct grpc_call *call = state;
+    struct buf *body = &call->exchange->body;
     const struct buf old = *body;
+
+    buf_release(&call->inflated);
+    if (call->exchange->is_over || call->n_read == 0)
+        return;
     buf_init(body, old.max);
-    (void)buf_append(body, old.data + call->n_read, old.size - call->n_read);
+    if (call->n_read < old.size)
+        (void)buf_append(body, old.data + call->n_read, old.size - call->n_read);
     free(old.data);
     call->n_read = 0;
+    (void)request_hold_input(call->exchange, body->size);
+}
+
+static bool has_read_all(const struct exchange *exchange)
+{
+    return call_of(exchange)->has_ended && call_of(exchange)->n_read == exchange->body.size;
+}
+
+static bool next_message(struct exchange *exchange, struct span *ret_message)
+{
+    struct grpc_call *call = call_of(exchange);
+    const size_t size = next_size(call);
+
+    if (size == 0 || size > n_unread(call)) {
+        if (call->has_ended && !has_read_all(exchange))
+            end_call(exchange, CODE_INTERNAL, "apm2: the stream ends inside a message");
+        else if (!exchange->is_over)
+            open_window(call);
+        return false;
+    }
+    if (!request_may_take_message(exchange))
+        return false;
+    *ret_message = take_message(call);
+    request_count_message(exchange, ret_message->size);
+    timer_set(&call->tidy, exchange->server, 0, drop_read, call);
+    return !exchange->is_over;
+}
+
+/* A call with one message asks for its turn once it knows the message's size. */
+static void go_on(struct grpc_call *call)
+{
+    struct exchange *exchange = call->exchange;
+
+    if (exchange->awaits_keys)
+        return;
+    const bool is_unary = !is_streamed(exchange);
+    const size_t size = is_unary ? next_size(call) : 0;
+
+    if (size > 0 && size < n_unread(call))
+        end_call(exchange, CODE_INTERNAL, "apm2: this method takes one message");
+    else if (is_unary && call->has_ended && (size == 0 || size > n_unread(call)))
+        end_call(exchange, CODE_INTERNAL, "apm2: the request has no whole message");
+    if (exchange->is_over)
+        return;
+    if (!call->is_lined_up && (size > 0 || !is_unary)) {
+        call->is_lined_up = true;
+        if (!request_line_up(exchange, size, true))
+            timer_cancel(&call->stall);
+    }
+    if (!exchange->has_turn) {
+        (void)request_hold_input(exchange, CALL_BYTES + n_unread(call));
+    } else if (is_unary && !call->has_ended) {
+        open_window(call);
+    } else if (exchange->has_input == NULL) {
+        timer_cancel(&call->stall);
+        request_handle(exchange);
+    } else {
+        exchange->has_input(exchange->state);
+    }
+    if (!is_unary && exchange->has_turn && !exchange->is_over)
+        (void)request_hold_input(exchange, n_unread(call));
+}
+
+static void on_turn(struct exchange *exchange)
+{
+    expect_progress(call_of(exchange), CONNECTION_REQUEST_MS);
+    (exchange->awaits_keys ? grpc_call_on_head : go_on)(call_of(exchange));
 }
 
 void grpc_call_on_data(struct grpc_call *call, struct span part)
 {
     struct exchange *exchange = call->exchange;
-    struct span message;
 
     if (exchange->is_over || exchange->route == NULL)
         return;
     drop_read(call);
-    if (!exchange_fits(exchange, part.size) || !buf_append_span(&exchange->body, part)) {
-        request_refuse_memory(exchange);
-        return;
-    }
-    exchange_charge(exchange, part.size);
-    if (!is_streamed(exchange) && exchange->caller != NULL && part.size >= KIB)
+    exchange->n_received += part.size;
+    if (!buf_append_span(&exchange->body, part))
+        refuse_size(exchange);
+    if (!is_streamed(exchange) && exchange->is_request && part.size >= KIB)
         expect_progress(call, CONNECTION_REQUEST_MS);
-    if (!peek_message(exchange, &message))
-        return;
-    if (exchange->has_input != NULL)
-        exchange->has_input(exchange->state);
-    else if (PREFIX_BYTES + message.size < exchange->body.size)
-        exchange_end_call(exchange, CODE_INTERNAL, "apm2: this method takes one message");
+    go_on(call);
 }
 
 void grpc_call_on_end(struct grpc_call *call)
 {
-    struct exchange *exchange = call->exchange;
-    struct span message;
-
     call->has_ended = true;
-    if (exchange->is_over || exchange->route == NULL)
-        return;
-    if (exchange->has_input != NULL) {
-        exchange->has_input(exchange->state);
-    } else if (peek_message(exchange, &message)) {
-        timer_cancel(&call->stall);
-        buf_consume(&exchange->body, PREFIX_BYTES);
-        request_handle(exchange);
-    } else {
-        exchange_end_call(exchange, CODE_INTERNAL, "apm2: the request has no whole message");
-    }
+    if (!call->exchange->is_over && call->exchange->route != NULL)
+        go_on(call);
+}
+
+/* ---- the transport ---- */
+
+static void on_caller(struct exchange *exchange)
+{
+    connection_set_rank(exchange->connection, RANK_IN_USE);
+}
+
+static void wake(struct exchange *exchange)
+{
+    (void)nghttp2_session_resume_data(call_of(exchange)->session, call_of(exchange)->id);
+    connection_wake(exchange->connection);
+}
+
+static const struct transport transport = {
+    .header = header,
+    .on_caller = on_caller,
+    .on_turn = on_turn,
+    .decode = decode,
+    .begin_stream = send_head,
+    .wake = wake,
+    .cut = cut,
+    .next_message = next_message,
+    .has_read_all = has_read_all,
+    .add_message = add_message,
+    .end_call = end_call,
+};
+
+struct grpc_call *grpc_call_new(struct connection *connection, nghttp2_session *session, int32_t id)
+{
+    struct grpc_call *call = mem_new(1, sizeof(*call));
+
+    call->exchange = exchange_new(connection, &transport);
+    call->exchange->call = call;
+    call->session = session;
+    call->id = id;
+    call->n_allowed = GRPC_WINDOW_BYTES;
+    expect_progress(call, CONNECTION_REQUEST_MS);
+    return call;
 }

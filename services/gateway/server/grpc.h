@@ -13,13 +13,18 @@
 #include "services/gateway/server/pending.h"
 
 #define GRPC_MESSAGE_BYTES_MAX (2u * 1024u * 1024u)
+/* What a call may send before its turn, and a stream beyond the message that is being read. */
+#define GRPC_WINDOW_BYTES (16u * 1024u)
 #define GRPC_HEADER_BYTES_MAX (16u * 1024u)
 
 /* The headers that are kept. */
 enum grpc_header {
+    GRPC_METHOD,
+    GRPC_SCHEME,
     GRPC_PATH,
     GRPC_AUTHORITY,
     GRPC_CONTENT_TYPE,
+    GRPC_ENCODING,
     GRPC_TIMEOUT,
     GRPC_AUTHORIZATION,
     GRPC_TOKEN,
@@ -34,10 +39,14 @@ struct grpc_call {
     int32_t id;
     char *headers[GRPC_HEADERS];
     size_t n_header_bytes;
+    bool has_plain_header, is_malformed, is_lined_up;
+    uint64_t n_allowed;    /* bytes that the client may have sent so far */
+    struct buf inflated;   /* the message of a stream that was taken last */
+    struct timer tidy;     /* frees what has been taken */
     size_t n_read;         /* of the exchange's body */
     bool has_ended;        /* the client has sent all */
     struct timer deadline; /* of grpc-timeout */
-    struct timer stall;    /* while the client has to send or to read */
+    struct timer stall;    /* while the client has to send, or to read the status */
     unsigned code;
     char *message; /* percent-encoded */
 };
@@ -52,9 +61,5 @@ bool grpc_call_on_header(struct grpc_call *call, struct span name, struct span v
 void grpc_call_on_head(struct grpc_call *call);
 void grpc_call_on_data(struct grpc_call *call, struct span part);
 void grpc_call_on_end(struct grpc_call *call);
-
-/* As exchange_header: metadata has the names under which etcd's JSON API takes it. */
-const char *grpc_call_header(const struct grpc_call *call, const char *name);
-void grpc_call_send_head(struct grpc_call *call);
 
 #endif

@@ -1,11 +1,12 @@
 #include "services/gateway/server/handshakes.h"
 
 #include <errno.h>
+#include <microhttpd.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 
 #include "common/platform/os/mem.h"
-#include "services/gateway/server/server.h"
+#include "services/gateway/server/server_state.h"
 
 #define NETWORK_BYTES 8u /* of an IPv6 address: one host can use all that begin alike */
 
@@ -117,7 +118,7 @@ static void suspend(struct connection *connection, uint32_t events)
 
 void handshake_begin(struct connection *connection)
 {
-    gnutls_session_t session = connection_tls_session(connection);
+    gnutls_session_t session = connection->tls_session;
     gnutls_transport_ptr_t receiver, sender;
 
     gnutls_transport_get_ptr2(session, &receiver, &sender);
@@ -148,7 +149,6 @@ bool handshakes_resume_next(struct handshakes *handshakes)
     list_append(&handshakes->lines, &line->link);
     handshakes->resumed = OWNER_OF(line->waiting.first, struct connection, handshake.in_line);
     leave_line(&handshakes->resumed->handshake);
-    connection_wake(handshakes->resumed);
     return true;
 }
 
@@ -159,7 +159,7 @@ void handshakes_pause(struct handshakes *handshakes)
     handshakes->resumed = NULL;
     if (connection == NULL)
         return;
-    gnutls_session_t session = connection_tls_session(connection);
+    gnutls_session_t session = connection->tls_session;
     connection->handshake.is_open = !tls_is_established(session);
     if (connection->handshake.is_open)
         suspend(connection, gnutls_record_get_direction(session) == 0 ? EPOLLIN : EPOLLOUT);

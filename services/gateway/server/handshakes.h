@@ -11,25 +11,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "services/libapm2/base/list.h"
+#include "services/gateway/server/connection_state.h"
 
 /* GnuTLS would collect a message of up to 16 MiB. */
 #define HANDSHAKE_BYTES_MAX (32u * 1024u)
-
-struct connection;
-union socket_address;
-
-/* A connection's part. */
-struct handshake {
-    bool is_open;
-    uint64_t n_received;
-    struct list_link in_line; /* while it has input and waits for its turn */
-};
-
-struct handshakes {
-    struct list lines;          /* one for each address that waits */
-    struct connection *resumed; /* between handshakes_resume_next and handshakes_pause */
-};
 
 /* libmicrohttpd or http2.c has just taken the connection, and has not run since. */
 void handshake_begin(struct connection *connection);
@@ -41,7 +26,7 @@ void handshake_abandon(struct connection *connection);
 uint64_t handshakes_count_waiting(const struct handshakes *handshakes,
                                   const union socket_address *peer);
 
-/* False: none waits. Otherwise let `resumed` take one step, and call handshakes_pause. */
+/* False: none waits. Otherwise wake `resumed`, let it take one step, and call handshakes_pause. */
 bool handshakes_resume_next(struct handshakes *handshakes);
 void handshakes_pause(struct handshakes *handshakes);
 

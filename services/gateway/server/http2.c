@@ -4,13 +4,15 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 
-#include "common/pure/base/bucket.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/bucket.h"
 #include "common/pure/base/must.h"
+#include "services/gateway/server/caller_lookup.h"
+#include "services/gateway/server/connection.h"
+#include "services/gateway/server/exchange_life.h"
 #include "services/gateway/server/grpc.h"
-#include "services/gateway/server/server.h"
-#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/handshakes.h"
 
 #define SLICE_US 1000u
 #define READ_BYTES (16u * KIB) /* one record of TLS, so that GnuTLS keeps none back */
@@ -18,7 +20,6 @@
 #define WRITE_BYTES (64u * KIB)
 #define WRITES_PER_TURN 8u
 #define KEPT_BYTES (8u * KIB)
-#define STREAM_WINDOW_BYTES (2u * MIB)
 #define CONNECTION_WINDOW_BYTES (8 * MIB)
 #define PING_GAP_MS 1000u
 #define UPLOAD_BYTES (16u * KIB)
@@ -27,7 +28,6 @@ struct http2 {
     struct connection *connection;
     nghttp2_session *session; /* NULL until the handshake of TLS is over */
     gnutls_session_t tls;     /* NULL: plain */
-    struct list_link in_due;
     struct list calls;
     uint32_t n_calls;
     struct buf output;
@@ -38,21 +38,10 @@ struct http2 {
     bool is_readable, is_flooded, has_greeted;
 };
 
-gnutls_session_t http2_tls_session(const struct http2 *http2)
-{
-    return http2->tls;
-}
-
-void http2_wake(struct http2 *http2)
-{
-    if (http2->in_due.list == NULL)
-        list_append(&http2->connection->server->connections.due, &http2->in_due);
-}
-
 void http2_hear(struct http2 *http2, uint32_t events)
 {
     http2->is_readable |= events != EPOLLOUT;
-    http2_wake(http2);
+    connection_wake(http2->connection);
 }
 
 /* ---- nghttp2's callbacks ---- */
@@ -128,6 +117,7 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t id, const ui
 
     (void)flags;
     ping_during_upload(state, size);
+    (void)nghttp2_session_consume_connection(session, size); /* no call holds up another */
     if (call != NULL)
         grpc_call_on_data(call, span_of(bytes, size));
     exchanges_release(((struct http2 *)state)->connection->server);
@@ -146,6 +136,8 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *
 
     if (call != NULL && is_request(frame))
         grpc_call_on_head(call);
+    if (call != NULL && frame->hd.type == NGHTTP2_DATA && frame->data.padlen > 0)
+        (void)nghttp2_submit_window_update(session, 0, call->id, (int32_t)frame->data.padlen);
     if (call != NULL && ends_stream(frame))
         grpc_call_on_end(call);
     exchanges_release(((struct http2 *)state)->connection->server);
@@ -181,7 +173,7 @@ static void open_session(struct http2 *http2)
 {
     static const nghttp2_settings_entry settings[] = {
         {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, HTTP2_STREAMS_MAX},
-        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, STREAM_WINDOW_BYTES},
+        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, GRPC_WINDOW_BYTES},
         {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, GRPC_HEADER_BYTES_MAX},
     };
     nghttp2_session_callbacks *callbacks;
@@ -195,6 +187,7 @@ static void open_session(struct http2 *http2)
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
     nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_sent);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_closed);
+    nghttp2_option_set_no_auto_window_update(options, 1);
     nghttp2_option_set_no_closed_streams(options, 1);
     /* Versions of etcd's Go client send a URL, or a list of them, as :authority. */
     nghttp2_option_set_no_http_messaging(options, 1);
@@ -226,6 +219,7 @@ void http2_begin(struct connection *connection)
          0);
     gnutls_transport_set_int(http2->tls, connection->fd);
     gnutls_handshake_set_timeout(http2->tls, 0); /* the connection has a deadline */
+    connection->tls_session = http2->tls;
     connection->tls =
         tls_serve(server->tls, http2->tls, callers_use_certificates(&server->callers));
     handshake_begin(connection);
@@ -248,7 +242,7 @@ void http2_drain(struct http2 *http2)
     (void)nghttp2_submit_goaway(http2->session, 0,
                                 nghttp2_session_get_last_proc_stream_id(http2->session),
                                 NGHTTP2_NO_ERROR, NULL, 0);
-    http2_wake(http2);
+    connection_wake(http2->connection);
 }
 
 /* ---- the socket ---- */
@@ -328,7 +322,7 @@ static bool write_output(struct http2 *http2)
         if (http2->output.size > 0 || !nghttp2_session_want_write(http2->session))
             return true;
     }
-    http2_wake(http2);
+    connection_wake(http2->connection);
     return true;
 }
 
@@ -352,7 +346,7 @@ static void close_connection(struct http2 *http2)
     if (http2->tls != NULL)
         gnutls_deinit(http2->tls);
     buf_release(&http2->output);
-    list_remove(&http2->in_due);
+    list_remove(&http2->connection->in_due);
     free(http2);
     connection_free(connection);
 }
@@ -395,9 +389,10 @@ void http2_turn(struct list *due)
 {
     for (uint64_t until_us = clock_mono_us() + SLICE_US;
          due->first != NULL && clock_mono_us() < until_us;) {
-        struct http2 *http2 = OWNER_OF(due->first, struct http2, in_due);
-        list_remove(&http2->in_due);
-        MUST(due->first != &http2->in_due);
+        struct list_link *link = due->first;
+        struct http2 *http2 = OWNER_OF(link, struct connection, in_due)->http2;
+        list_remove(link);
+        MUST(due->first != link);
         if (http2->connection->rank == RANK_CUT || !serve(http2))
             close_connection(http2);
     }

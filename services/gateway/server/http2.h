@@ -24,11 +24,8 @@ struct http2;
 
 void http2_begin(struct connection *connection);
 void http2_shake_hands(struct http2 *http2);
-gnutls_session_t http2_tls_session(const struct http2 *http2);
 /* What epoll has reported. */
 void http2_hear(struct http2 *http2, uint32_t events);
-/* It has something to write, or has been cut. */
-void http2_wake(struct http2 *http2);
 void http2_drain(struct http2 *http2);
 /* Serves the connections that are due, for about a millisecond, and frees those that were cut. */
 void http2_turn(struct list *due);

@@ -8,7 +8,8 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/listener.h"
 #include "common/platform/os/log.h"
-#include "services/gateway/server/server.h"
+#include "services/gateway/server/connections.h"
+#include "services/gateway/server/server_state.h"
 #include "services/gateway/server/timers.h"
 
 #define BACKLOG 4096

@@ -4,24 +4,7 @@
 #ifndef APM2_GATEWAY_LISTENERS_H
 #define APM2_GATEWAY_LISTENERS_H
 
-#include "services/gateway/server/pending.h"
-#include "services/gateway/server/url.h"
-
-#define LISTENERS_MAX 16u
-
-struct server;
-
-struct listener {
-    struct server *server;
-    struct url url;
-    int fd;             /* -1: closed */
-    struct timer pause; /* while no descriptor is free */
-};
-
-struct listeners {
-    uint32_t n;
-    struct listener list[LISTENERS_MAX];
-};
+#include "services/gateway/server/connection_state.h"
 
 /* Reads the setting, and opens nothing yet. CONFIG, also if a listener would be unprotected. */
 WARN_UNUSED enum apm_err listeners_read(const char *setting, struct listeners *ret_listeners,

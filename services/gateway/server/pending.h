@@ -36,6 +36,9 @@ struct timer {
  * can be done in slices. */
 void timer_start(struct timer *timer, struct caller *caller, uint64_t delay_ms,
                  void (*fire)(void *state), void *state);
+/* For an exchange that may have no caller. */
+void timer_start_for(struct timer *timer, struct exchange *exchange, uint64_t delay_ms,
+                     void (*fire)(void *state), void *state);
 void timer_cancel(struct timer *timer);
 
 #endif

@@ -1,19 +1,28 @@
 #include "services/gateway/server/probe.h"
 
-#include <stdio.h>
 #include <jansson.h>
+#include <stdio.h>
 
-#include "services/gateway/server/server.h"
+#include "services/gateway/server/caller_session.h"
 #include "services/gateway/server/timers.h"
+#include "common/platform/os/clock.h"
+#include "services/libapm2/apm2_command.h"
 
 #define PROBE_TIMEOUT_MS 5000u
 #define PROBE_PAUSE_MS 5000u
 #define PROBE_RETRY_MS 1000u
+#define OUTAGE_MS 12000u
+#define OUTAGE_MIN_MS (OUTAGE_MS - PROBE_PAUSE_MS)
 
 static void ask(void *state);
 
 static void conclude(struct probe *probe, bool is_ok, const char *detail)
 {
+    if (is_ok || probe->caller == NULL) {
+        probe->lacks_quorum = false;
+        probe->patient_until_ms = clock_mono_ms() + OUTAGE_MS +
+                                  (is_ok ? apm2_session_stretch_ms(probe->caller->session) : 0);
+    }
     probe->caller = NULL;
     probe->is_ok = is_ok;
     (void)snprintf(probe->detail, sizeof(probe->detail), "%.159s", detail);
@@ -29,28 +38,34 @@ static void note_rules(struct probe *probe, const char *answer)
     json_decref(json);
 }
 
-static void on_answer(void *probe, struct apm2_call *call)
+static void on_answer(void *state, struct apm2_call *call)
 {
+    struct probe *probe = state;
     struct apm2_error_detail why;
-
-    if (apm2_call_result(call, NULL))
-        note_rules(probe, apm2_call_json(call));
+    const bool is_answered = apm2_call_result(call, &why);
     /* A key whose capability has ended is refused, which also takes f + 1 answers. */
-    if (apm2_call_result(call, &why) || strcmp(why.error, apm_err_name(APM_ERR_DENIED)) == 0)
+    const bool is_denied = !is_answered && strcmp(why.error, apm_err_name(APM_ERR_DENIED)) == 0;
+
+    if (is_answered)
+        note_rules(probe, apm2_call_json(call));
+    probe->n_denials += is_denied;
+    if (is_answered || is_denied)
         conclude(probe, true, "f + 1 validators answer");
     else
         conclude(probe, false, why.text);
 }
 
-/* One that is connected anyway, if possible. */
-static struct caller *choose(const struct callers *callers)
+/* A denial tells neither the rules nor of a quorum, so the next caller asks after one. */
+static struct caller *choose(const struct probe *probe)
 {
-    struct caller *chosen = NULL;
+    const struct callers *callers = &probe->server->callers;
 
-    for (uint32_t i = 0; i < callers->n; i++)
-        if (callers->list[i]->is_usable && (chosen == NULL || callers->list[i]->session != NULL))
-            chosen = callers->list[i];
-    return chosen;
+    for (uint32_t i = 0; i < callers->n; i++) {
+        struct caller *caller = callers->list[(probe->n_denials + i) % callers->n];
+        if (caller->is_usable)
+            return caller;
+    }
+    return NULL;
 }
 
 static void ask(void *state)
@@ -60,7 +75,7 @@ static void ask(void *state)
     struct apm2_error_detail why;
     struct apm2_call *call = NULL;
 
-    probe->caller = choose(&probe->server->callers);
+    probe->caller = choose(probe);
     if (probe->caller == NULL)
         conclude(probe, false, "there is no caller: add one with `apm2 gateway add`");
     else if (caller_connect(probe->caller, &why) &&
@@ -72,7 +87,9 @@ static void ask(void *state)
 
 void probe_start(struct probe *probe, struct server *server)
 {
-    *probe = (struct probe){.server = server, .detail = "no answer yet"};
+    *probe = (struct probe){.server = server,
+                            .patient_until_ms = clock_mono_ms() + OUTAGE_MS,
+                            .detail = "no answer yet"};
     ask(probe);
 }
 
@@ -89,6 +106,14 @@ void probe_forget(struct probe *probe, const struct caller *caller)
         return;
     probe_stop(probe);
     timer_set(&probe->timer, probe->server, 0, ask, probe);
+}
+
+void probe_tend(struct probe *probe)
+{
+    const uint64_t now_ms = clock_mono_ms();
+
+    probe->lacks_quorum = !probe->is_ok && now_ms >= probe->patient_until_ms &&
+                          now_ms > probe->confirmed_ms + OUTAGE_MIN_MS;
 }
 
 void probe_report(const struct probe *probe, struct health *health)

@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 
 #include "common/platform/os/log.h"
-#include "services/gateway/server/server.h"
+#include "services/gateway/server/server_state.h"
 #include "services/gateway/server/timers.h"
 
 #define POLL_MS 1000u

@@ -7,23 +7,7 @@
 #ifndef APM2_GATEWAY_RENEWAL_H
 #define APM2_GATEWAY_RENEWAL_H
 
-#include "services/gateway/server/pending.h"
-#include "common/platform/os/explain.h"
-
-struct server;
-
-/* Differs after any change to the certificate's file or the key's, their modes included. */
-struct renewal_stamp {
-    struct {
-        uint64_t inode, size, changed_ns;
-    } files[2];
-};
-
-struct renewal {
-    struct timer timer;
-    struct renewal_stamp seen;  /* at the last poll */
-    struct renewal_stamp tried; /* when the files were last read */
-};
+#include "services/gateway/server/server_state.h"
 
 /* Replaces server->tls with the files that the settings name, and watches them from then on.
  * CONFIG: the old certificate stays. */

@@ -1,269 +1,112 @@
 #include "services/gateway/server/request.h"
 
-#include <stdlib.h>
-#include <strings.h>
-
-#include "common/platform/json/json_input.h"
 #include "common/platform/os/clock.h"
-#include "services/gateway/server/admission.h"
-#include "services/gateway/server/exchange_state.h"
-#include "services/gateway/server/router.h"
-#include "services/gateway/server/server.h"
+#include "common/pure/base/limits.h"
+#include "services/gateway/server/budget.h"
+#include "services/gateway/server/exchange.h"
+#include "services/gateway/server/exchange_life.h"
 
 /* A larger body takes up to milliseconds to parse, and hundreds may be complete at one moment. */
 #define PARSED_AT_ONCE_BYTES_MAX (4u * KIB)
-#define PARSING_SLICE_US 1000u
+#define PROBE_BYTES_MAX 256u
+#define SLICE_US 1000u
 
-static struct connection *connection_of(struct MHD_Connection *http)
+static void spend(struct exchange *exchange, uint64_t n)
 {
-    return MHD_get_connection_info(http, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+    flow_spend(&exchange->caller->flow, &exchange->server->limits.flow, n, clock_mono_us());
 }
 
-void *request_on_line(void *unused, const char *uri, struct MHD_Connection *http)
+static uint64_t due_us(const struct exchange *exchange, enum flow_queue queue)
 {
-    (void)unused, (void)uri;
-    connection_enter(connection_of(http), PHASE_READING);
-    return NULL;
+    return flow_due_us(&exchange->caller->flow, &exchange->server->limits.flow, queue,
+                       exchange->n_expected);
 }
 
-/* NOLINTNEXTLINE(readability-non-const-parameter): libmicrohttpd's type */
-size_t request_keep_escapes(void *unused, struct MHD_Connection *http, char *text)
+static struct exchange *first_of(const struct caller *caller, enum flow_queue queue)
 {
-    (void)unused, (void)http;
-    return strlen(text);
+    struct list_link *link = caller->queues[queue].first;
+
+    return link != NULL ? OWNER_OF(link, struct exchange, in_queue) : NULL;
 }
 
-/* ---- the head ---- */
-
-static bool is_for_monitoring(const char *path)
+/* A probe of the gateway's health must not fail because its caller is busy. */
+static bool is_exempt(const struct exchange *exchange)
 {
-    return strcmp(path, "/livez") == 0 || strcmp(path, "/readyz") == 0 ||
-           strcmp(path, "/metrics") == 0;
+    return exchange->caller == NULL ||
+           ((exchange->route->flags & ROUTE_OPEN) != 0 && exchange->n_expected <= PROBE_BYTES_MAX);
 }
 
-static bool check_route(struct exchange *exchange, const struct route_match *match,
-                        const char *method, const char *path)
+/* ---- before the body ---- */
+
+static void refuse_crowd(struct exchange *exchange, const char *setting)
 {
-    if (match->route == NULL && match->allowed[0] == 0) {
-        exchange_refuse(exchange, REFUSAL_NO_ROUTE, "this gateway has no route %.200s%s", path,
-                        is_for_monitoring(path) ? " at this port; see gateway_health_port" : "");
-    } else if (match->route == NULL) {
-        exchange_add_header(exchange, "Allow", match->allowed);
-        exchange_refuse(exchange, REFUSAL_WRONG_METHOD, "%.200s takes %s, not %.20s", path,
-                        match->allowed, method);
-    }
-    return match->route != NULL;
+    exchange_refuse(
+        exchange, REFUSAL_TOO_MANY,
+        "too many requests of this caller wait for their turn: send fewer at once, or raise %s",
+        setting);
 }
 
-static void refuse_encoding(struct exchange *exchange)
+bool request_hold_input(struct exchange *exchange, uint64_t n_bytes)
 {
-    exchange_refuse(exchange, REFUSAL_MALFORMED,
-                    "the URL must be percent-encoded UTF-8 without %%00; write %% itself as %%25");
+    const bool is_large = n_bytes > FLOW_SMALL_BYTES / 4;
+    const bool has_grown = n_bytes > exchange->charges[CHARGE_INPUT].n_bytes;
+
+    budget_set(exchange, CHARGE_INPUT, n_bytes);
+    /* Large requests leave some room, so that they cannot have a keep-alive refused. */
+    if (has_grown && !budget_fits(exchange, ACCOUNT_WAITING, is_large ? 4u * MIB : 0))
+        refuse_crowd(exchange, "gateway_caller_memory");
+    return !exchange->is_over;
 }
 
-static enum MHD_Result read_parameter(void *state, enum MHD_ValueKind kind, const char *raw_name,
-                                      const char *raw_value)
+static void give_turn(struct exchange *exchange, enum flow_queue queue)
 {
-    struct exchange *exchange = state;
-    const char *given = raw_value != NULL ? raw_value : "";
-    char *name = url_decode(span_of(raw_name, strlen(raw_name)));
-    char *value = url_decode(span_of(given, strlen(given)));
+    struct flow *flow = &exchange->caller->flow;
 
-    (void)kind;
-    if (name == NULL || value == NULL)
-        refuse_encoding(exchange);
-    else if (json_object_get(exchange->query, name) != NULL)
-        exchange_refuse(exchange, REFUSAL_MALFORMED, "the parameter %.100s is given twice", name);
-    else if (name[0] != 0 || value[0] != 0)
-        (void)json_object_set_new(exchange->query, name, json_string(value));
-    free(name);
-    free(value);
-    return exchange->is_over ? MHD_NO : MHD_YES;
+    exchange->has_turn = exchange->is_request = true;
+    flow->n_requests++;
+    if (queue == FLOW_LARGE)
+        flow->large_turn_us = clock_mono_us();
+    spend(exchange, 1 + exchange->n_paid_kib);
+    budget_set(exchange, CHARGE_INPUT, 0);
+    budget_move(exchange, CHARGE_BODY,
+                queue == FLOW_LARGE ? ACCOUNT_LARGE_BODIES : ACCOUNT_SMALL_BODIES);
+    budget_set(exchange, CHARGE_BODY, exchange->n_expected);
 }
 
-static void read_target(struct exchange *exchange, const struct route_match *match)
+bool request_line_up(struct exchange *exchange, uint64_t size, bool is_exact)
 {
-    for (unsigned i = 0; i < match->n_arguments; i++) {
-        exchange->arguments[i] = url_decode(match->arguments[i]);
-        if (exchange->arguments[i] == NULL)
-            refuse_encoding(exchange);
-    }
-    exchange->query = json_object();
-    (void)MHD_get_connection_values(exchange->connection->http, MHD_GET_ARGUMENT_KIND,
-                                    read_parameter, exchange);
+    const enum flow_queue queue = size > FLOW_SMALL_BYTES ? FLOW_LARGE : FLOW_SMALL;
+    const struct caller *caller = exchange->caller;
+
+    exchange->n_expected = size;
+    exchange->n_paid_kib = is_exact ? size / KIB : 0;
+    if (is_exempt(exchange))
+        exchange->has_turn = true;
+    else if (caller->n_queued == 0 && due_us(exchange, queue) <= clock_mono_us())
+        give_turn(exchange, queue);
+    else if (!exchange_is_grpc(exchange) &&
+             caller->n_queued_connections >= exchange->server->connections.max / 4)
+        refuse_crowd(exchange, "gateway_connections"); /* other callers need connections too */
+    else
+        budget_enqueue(exchange, queue);
+    return exchange->has_turn;
 }
 
-static unsigned body_max(const struct exchange *exchange)
-{
-    return exchange->route != NULL && (exchange->route->flags & ROUTE_LARGE_BODY) != 0
-               ? EXCHANGE_LARGE_BODY_BYTES_MAX
-               : EXCHANGE_BODY_BYTES_MAX;
-}
-
-static void check_size(struct exchange *exchange, uint64_t size)
-{
-    if (size > body_max(exchange))
-        exchange_refuse(exchange, REFUSAL_TOO_LARGE, "a request's body may have %u KiB at most",
-                        body_max(exchange) / KIB);
-    else if (size > REQUEST_STRANGER_BYTES_MAX && exchange->caller == NULL)
-        exchange_refuse(exchange, REFUSAL_TOO_LARGE,
-                        "without credentials, a request's body may have %u KiB at most",
-                        REQUEST_STRANGER_BYTES_MAX / KIB);
-}
-
-struct framing {
-    unsigned n_hosts, n_codings;
-    const char *length;
-    const char *flaw;
-};
-
-static enum MHD_Result count_header(void *state, enum MHD_ValueKind kind, const char *name,
-                                    const char *value)
-{
-    struct framing *framing = state;
-
-    (void)kind;
-    framing->n_hosts += strcasecmp(name, "Host") == 0;
-    framing->n_codings += strcasecmp(name, "Transfer-Encoding") == 0;
-    if (strpbrk(name, " \t") != NULL)
-        framing->flaw = "a header's name must not contain a space";
-    if (strcasecmp(name, "Content-Length") != 0 || value == NULL)
-        return MHD_YES;
-    if (framing->length != NULL && strcmp(framing->length, value) != 0)
-        framing->flaw = "the request has two different values of Content-Length";
-    framing->length = value;
-    return MHD_YES;
-}
-
-/* What RFC 9112 (3.2, 5.1, 6.3) has a server refuse, because a proxy might read it in another way.
- * NULL: nothing. */
-static const char *find_framing_flaw(const struct exchange *exchange, const char *version)
-{
-    const char *coding = exchange_header(exchange, "Transfer-Encoding");
-    bool is_1_0 = strcmp(version, MHD_HTTP_VERSION_1_0) == 0;
-    struct framing framing = {0};
-
-    (void)MHD_get_connection_values(exchange->connection->http, MHD_HEADER_KIND, count_header,
-                                    &framing);
-    if (framing.n_hosts > 1 || (framing.n_hosts == 0 && !is_1_0))
-        return "the request needs exactly one Host header";
-    if (coding != NULL && (framing.length != NULL || framing.n_codings > 1 || is_1_0 ||
-                           strcasecmp(coding, "chunked") != 0))
-        return "send either Content-Length or \"Transfer-Encoding: chunked\"";
-    return framing.flaw;
-}
-
-/* Returns the path. A target such as http://HOST/PATH names the host in place of the header. */
-static const char *split_target(const struct exchange *exchange, const char *target,
-                                struct span *ret_host)
-{
-    const char *host = exchange_header(exchange, "Host");
-
-    if (strncasecmp(target, "http://", 7) != 0 && strncasecmp(target, "https://", 8) != 0) {
-        *ret_host = span_of(host, host != NULL ? strlen(host) : 0);
-        return target;
-    }
-    host = target + strcspn(target, "/") + 2;
-    *ret_host = span_of(host, strcspn(host, "/"));
-    return host[ret_host->size] != 0 ? host + ret_host->size : "/";
-}
-
-/* Returns whether an answer must not wait for the body. */
-static bool read_head(struct exchange *exchange, const char *method, const char *target,
-                      const char *version)
-{
-    struct span host;
-    const char *path = split_target(exchange, target, &host);
-    const char *flaw = find_framing_flaw(exchange, version);
-    const struct route_match match = router_find(exchange->server->apis, method, path);
-    const char *length = exchange_header(exchange, "Content-Length");
-    const char *coding = exchange_header(exchange, "Transfer-Encoding");
-    uint64_t size = length != NULL ? strtoull(length, NULL, 10) : 0;
-
-    exchange->api = match.api;
-    exchange->route = match.route;
-    exchange->is_head = strcmp(method, "HEAD") == 0;
-    exchange->is_read = exchange->is_head || strcmp(method, "GET") == 0;
-    if (flaw != NULL)
-        exchange_refuse(exchange, REFUSAL_MALFORMED, "%s", flaw);
-    else if (exchange->server->is_draining)
-        exchange_interrupt(exchange);
-    else if (admission_check_site(exchange, host) && check_route(exchange, &match, method, path) &&
-             admission_check_caller(exchange))
-        read_target(exchange, &match);
-    check_size(exchange, size);
-    return size > body_max(exchange) || coding != NULL || flaw != NULL ||
-           exchange_header(exchange, "Expect") != NULL;
-}
-
-/* ---- the body ---- */
-
-void request_refuse_memory(struct exchange *exchange)
-{
-    exchange_refuse(exchange, REFUSAL_TOO_MANY,
-                    "this caller's requests and unread answers fill gateway_caller_memory: wait "
-                    "for the answers, and read them");
-}
-
-/* False: the connection has to be closed. */
-static bool read_body(struct exchange *exchange, struct span part)
-{
-    exchange->n_received += part.size;
-    if (exchange->n_received > body_max(exchange)) {
-        metric_add(exchange->server->env->metrics, METRIC_gateway_refused_total, LABEL_too_large,
-                   1);
-        connection_send_last(exchange->connection, MHD_HTTP_CONTENT_TOO_LARGE, APM_ERR_TOO_LARGE,
-                             "a request's body may have 128 KiB at most, or 2304 KiB with values");
-        return false;
-    }
-    check_size(exchange, exchange->n_received);
-    if (!exchange_fits(exchange, part.size))
-        request_refuse_memory(exchange);
-    if (!exchange->is_over) {
-        exchange_charge(exchange, part.size);
-        (void)buf_append_span(&exchange->body, part);
-    }
-    return true;
-}
-
-static void parse_body(struct exchange *exchange)
-{
-    const struct span text = exchange_body(exchange);
-    struct error_detail detail = {""};
-
-    if (strspn((const char *)text.data, " \t\r\n") == text.size) {
-        exchange->json = json_object();
-        return;
-    }
-    /* A caller's body may hold a payload, however dense. */
-    bool is_caller = exchange->caller != NULL;
-    if (json_check_cost(text, is_caller ? JSON_COST_PAYLOAD : JSON_COST_BASE, &detail) != APM_OK) {
-        exchange_refuse(exchange, REFUSAL_TOO_LARGE, "the body: %s", detail.text);
-        return;
-    }
-    uint64_t n_bytes = json_cost(text);
-    if (!exchange_fits(exchange, n_bytes)) {
-        request_refuse_memory(exchange);
-        return;
-    }
-    exchange_charge(exchange, n_bytes);
-    if (json_input_parse(text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE, &exchange->json, &detail) !=
-        APM_OK)
-        exchange_refuse(exchange, REFUSAL_MALFORMED, "the body: %s", detail.text);
-    else if (!json_is_object(exchange->json))
-        exchange_refuse(exchange, REFUSAL_MALFORMED, "the body must be a JSON object");
-}
+/* ---- after the body ---- */
 
 static void handle(struct exchange *exchange)
 {
-    uint64_t n_kib = exchange->body.size / KIB, rate = exchange->server->limits.rate;
-
-    /* The head has taken one. With a low rate, a large request must still be able to pass. */
-    if (exchange->caller != NULL && n_kib > 0 &&
-        !admission_check_rate(exchange, exchange->caller, n_kib < rate ? n_kib : rate - 1))
-        return;
-    if ((exchange->route->flags & ROUTE_RAW_BODY) == 0 && exchange->grpc == NULL)
-        parse_body(exchange);
+    exchange->transport->decode(exchange);
+    if (exchange->caller != NULL && (!exchange_is_grpc(exchange) || exchange->n_expected > 0)) {
+        /* Chunks and compression have hidden the size until now. */
+        const uint64_t size = exchange->body.size;
+        if (size / KIB > exchange->n_paid_kib)
+            spend(exchange, size / KIB - exchange->n_paid_kib);
+        if (size > exchange->n_expected)
+            exchange_charge(exchange, size - exchange->n_expected);
+        else
+            budget_set(exchange, CHARGE_BODY, size);
+    }
     if (exchange->is_over)
         return;
     exchange->arrived_us = clock_mono_us();
@@ -272,87 +115,97 @@ static void handle(struct exchange *exchange)
 
 void request_handle(struct exchange *exchange)
 {
-    if (exchange->body.size <= PARSED_AT_ONCE_BYTES_MAX)
+    if (exchange->is_whole)
+        return;
+    exchange->is_whole = true;
+    if (is_exempt(exchange) ||
+        (exchange->body.size <= PARSED_AT_ONCE_BYTES_MAX && due_us(exchange, FLOW_READY) == 0))
         handle(exchange);
     else
-        list_append(&exchange->server->unparsed, &exchange->in_unparsed);
+        budget_enqueue(exchange, FLOW_READY);
+}
+
+bool request_may_take_message(struct exchange *exchange)
+{
+    if (due_us(exchange, FLOW_INPUT) <= clock_mono_us())
+        return true;
+    budget_enqueue(exchange, FLOW_INPUT);
+    return false;
+}
+
+void request_count_message(struct exchange *exchange, size_t size)
+{
+    spend(exchange, 1 + size / KIB);
+}
+
+/* ---- turns ---- */
+
+/* During an outage, each request would otherwise wait for the timeouts of all before it. */
+static bool waits_in_vain(const struct exchange *exchange)
+{
+    return !exchange->is_stream && !exchange->server->probe.is_ok &&
+           clock_mono_ms() >= exchange->queued_ms + exchange_timeout_ms(exchange);
+}
+
+/* False: the first of this queue has to wait, or there is none. */
+static bool serve_queue(struct caller *caller, enum flow_queue queue)
+{
+    struct exchange *exchange = first_of(caller, queue);
+
+    if (exchange == NULL || (!waits_in_vain(exchange) && due_us(exchange, queue) > clock_mono_us()))
+        return false;
+    budget_dequeue(exchange);
+    if (waits_in_vain(exchange)) {
+        exchange_refuse(
+            exchange, REFUSAL_UNAVAILABLE,
+            "too few validators answer the requests before this one; see `apm2 consensus status`");
+    } else if (queue == FLOW_READY) {
+        handle(exchange);
+    } else if (queue == FLOW_INPUT) {
+        exchange->has_input(exchange->state);
+    } else {
+        give_turn(exchange, queue);
+        exchange->transport->on_turn(exchange);
+    }
+    exchanges_release(caller->server);
+    return true;
+}
+
+static bool serve_caller(struct caller *caller)
+{
+    for (uint32_t n = 0; n < FLOW_QUEUES; n++)
+        if (serve_queue(caller, (enum flow_queue)(caller->next_queue++ % FLOW_QUEUES)))
+            return true;
+    return false;
 }
 
 void requests_turn(struct server *server)
 {
-    if (server->unparsed.first == NULL)
-        return;
-    uint64_t until_us = clock_mono_us() + PARSING_SLICE_US;
+    const uint64_t until_us = clock_mono_us() + SLICE_US;
+    const struct list_link *first_idle = NULL;
 
-    do {
-        struct exchange *exchange = OWNER_OF(server->unparsed.first, struct exchange, in_unparsed);
-        list_remove(&exchange->in_unparsed);
-        handle(exchange);
-        exchanges_release(server);
-    } while (server->unparsed.first != NULL && clock_mono_us() < until_us);
-}
-
-/* ---- the answer ---- */
-
-static enum MHD_Result answer_or_wait(struct exchange *exchange)
-{
-    struct connection *connection = exchange->connection;
-    struct MHD_Response *response = exchange->response;
-
-    if (response == NULL) {
-        connection_suspend(connection);
-        return connection->is_suspended ? MHD_YES : MHD_NO;
+    while (server->crowded.first != NULL && server->crowded.first != first_idle &&
+           clock_mono_us() < until_us) {
+        struct list_link *link = server->crowded.first;
+        list_append(&server->crowded, link);
+        if (serve_caller(OWNER_OF(link, struct caller, in_crowded)))
+            first_idle = NULL;
+        else if (first_idle == NULL)
+            first_idle = link;
     }
-    exchange->response = NULL;
-    connection_enter(connection, PHASE_WRITING);
-    enum MHD_Result result = MHD_queue_response(connection->http, exchange->status, response);
-    MHD_destroy_response(response);
-    return result;
 }
 
-static enum MHD_Result go_on(struct exchange *exchange, struct span part)
+uint64_t requests_deadline_ms(const struct server *server)
 {
-    if (part.size > 0)
-        return read_body(exchange, part) ? MHD_YES : MHD_NO;
-    if (!exchange->is_over && exchange->arrived_us == 0)
-        request_handle(exchange);
-    return exchange->connection->rank == RANK_CUT ? MHD_NO : answer_or_wait(exchange);
-}
+    uint64_t first_us = FLOW_NEVER;
 
-/* The first call brings the head, later ones the body, and those without data ask for the answer.
- * The parameters are the library's choice. */
-/* NOLINTNEXTLINE(readability-function-size) */
-enum MHD_Result request_on_data(void *unused, struct MHD_Connection *http, const char *path,
-                                const char *method, const char *version, const char *data,
-                                size_t *size, void **context)
-{
-    struct connection *connection = connection_of(http);
-    enum MHD_Result result = MHD_YES;
-
-    (void)unused, (void)context;
-    if (connection->rank == RANK_CUT)
-        return MHD_NO;
-    if (connection->exchange != NULL) {
-        result = go_on(connection->exchange, span_of(data, *size));
-        *size = 0;
-    } else {
-        connection->exchange = exchange_new(connection);
-        if (read_head(connection->exchange, method, path, version) && connection->exchange->is_over)
-            result = answer_or_wait(connection->exchange);
+    for (struct list_link *link = server->crowded.first; link != NULL; link = link->next) {
+        for (enum flow_queue queue = 0; queue < FLOW_QUEUES; queue++) {
+            const struct exchange *first =
+                first_of(OWNER_OF(link, struct caller, in_crowded), queue);
+            if (first != NULL && due_us(first, queue) < first_us)
+                first_us = due_us(first, queue);
+        }
     }
-    exchanges_release(connection->server);
-    return result;
-}
-
-void request_on_end(void *unused, struct MHD_Connection *http, void **context,
-                    enum MHD_RequestTerminationCode code)
-{
-    struct connection *connection = connection_of(http);
-
-    (void)unused, (void)context, (void)code;
-    if (connection->exchange != NULL)
-        exchange_free(connection->exchange);
-    connection->exchange = NULL;
-    connection_set_rank(connection, connection->rank == RANK_STRANGER ? RANK_STRANGER : RANK_IDLE);
-    connection_enter(connection, PHASE_IDLE);
+    return first_us == FLOW_NEVER ? CLOCK_NEVER : (first_us + 999) / 1000;
 }

@@ -1,33 +1,28 @@
 /*
- * request - libmicrohttpd's callbacks: takes a request from its first line to its handler.
- *
- * A refusal waits for the end of a body that is within the limit, which keeps the connection open.
+ * request - takes a request of any transport through its caller's queues (flow.h) to its handler.
  */
 #ifndef APM2_GATEWAY_REQUEST_H
 #define APM2_GATEWAY_REQUEST_H
 
-#include <microhttpd.h>
+#include "services/gateway/server/exchange_state.h"
 
 /* For a route that needs no credentials, if none were shown. */
 #define REQUEST_STRANGER_BYTES_MAX 4096u
 
-void *request_on_line(void *unused, const char *uri, struct MHD_Connection *http);
-/* The library would turn %2F into a separator, and end the path at %00. */
-size_t request_keep_escapes(void *unused, struct MHD_Connection *http, char *text);
-enum MHD_Result request_on_data(void *unused, struct MHD_Connection *http, const char *path,
-                                const char *method, const char *version, const char *data,
-                                size_t *size, void **context);
-void request_on_end(void *unused, struct MHD_Connection *http, void **context,
-                    enum MHD_RequestTerminationCode code);
-
-struct exchange;
-struct server;
-
-/* The request is whole. Runs its handler, at once or in requests_turn. */
+/* Asks for the turn of a request whose body has `size` bytes, or at most so many. False: it has
+ * been refused, or waits for the transport's `on_turn`. */
+bool request_line_up(struct exchange *exchange, uint64_t size, bool is_exact);
+/* The transport holds so many bytes that have no turn yet. False: it has been refused. */
+bool request_hold_input(struct exchange *exchange, uint64_t n_bytes);
+/* It has its turn, and is whole. Runs its handler once, now or in requests_turn. */
 void request_handle(struct exchange *exchange);
-void request_refuse_memory(struct exchange *exchange);
 
-/* Parses large bodies and runs their handlers, for about a millisecond. */
+/* False: a stream's next message has to wait for the rate. `has_input` runs when it may go. */
+bool request_may_take_message(struct exchange *exchange);
+void request_count_message(struct exchange *exchange, size_t size);
+
+/* Lets waiting requests go on, for about a millisecond. Callers take turns. */
 void requests_turn(struct server *server);
+uint64_t requests_deadline_ms(const struct server *server);
 
 #endif

@@ -2,13 +2,23 @@
 
 #include <stdlib.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "services/gateway/server/exchange_state.h"
+#include "services/gateway/server/answer.h"
+#include "services/gateway/server/callers.h"
+#include "services/gateway/server/connections.h"
+#include "services/gateway/server/exchange_life.h"
+#include "services/gateway/server/listeners.h"
+#include "services/gateway/server/probe.h"
+#include "services/gateway/server/renewal.h"
 #include "services/gateway/server/request.h"
 #include "services/gateway/server/timers.h"
+#include "services/gateway/server/caller_session.h"
+#include "services/gateway/server/token_check.h"
 
-#define GAUGES_MS 250u
+#define TIMERS_SLICE_US 1000u
+#define TEND_MS 250u
 /* Enough for a call. A wait for a lease may take hours, and goes on at another gateway. */
 #define DRAIN_PATIENCE_MS 2000u
 #define TRIM_AFTER_CONNECTIONS 256u
@@ -45,10 +55,10 @@ static enum apm_err apply_settings(struct server *server, struct error_detail *r
     server->limits = (struct server_limits){
         .timeout_ms = conf_ms(conf, SETTING_gateway_timeout),
         .is_timeout_default = strcmp(conf_origin(conf, SETTING_gateway_timeout), "default") == 0,
-        .n_requests = conf_u64(conf, SETTING_gateway_caller_requests),
+        .flow.n_requests = conf_u64(conf, SETTING_gateway_caller_requests),
         .n_watches = conf_u64(conf, SETTING_gateway_caller_watches),
-        .rate = conf_u64(conf, SETTING_gateway_caller_rate),
-        .n_bytes = conf_bytes(conf, SETTING_gateway_caller_memory),
+        .flow.rate = conf_u64(conf, SETTING_gateway_caller_rate),
+        .flow.n_bytes = conf_bytes(conf, SETTING_gateway_caller_memory),
     };
     return APM_OK;
 }
@@ -75,25 +85,68 @@ static void trim_after_crowd(struct server *server)
     server->n_connections_peak = n;
 }
 
-static void set_gauges(void *state)
+static void set_gauges(struct server *server)
 {
-    struct server *server = state;
     struct metrics *metrics = server->env->metrics;
     uint64_t n_callers = 0, n_requests = 0, n_watches = 0;
 
     for (uint32_t i = 0; i < server->callers.n; i++) {
         n_callers += server->callers.list[i]->is_usable;
-        n_requests += server->callers.list[i]->n_requests;
+        n_requests += server->callers.list[i]->flow.n_requests;
         n_watches += server->callers.list[i]->n_watches;
     }
     metric_set(metrics, METRIC_gateway_ready, server->probe.is_ok);
+    metric_set(metrics, METRIC_etcd_has_leader, !server->probe.lacks_quorum);
     metric_set(metrics, METRIC_gateway_callers, (double)n_callers);
     metric_set(metrics, METRIC_gateway_requests, (double)n_requests);
     metric_set(metrics, METRIC_gateway_watches, (double)n_watches);
     metric_set(metrics, METRIC_gateway_connections,
                (double)connections_count(&server->connections));
+}
+
+/* A mirror has to be there before its caller's first request. After a failure, that request tries
+ * again. */
+static void preconnect(struct server *server)
+{
+    struct apm2_error_detail why;
+
+    if (conf_bytes(server->env->conf, SETTING_gateway_mirror_memory) == 0)
+        return;
+    for (uint32_t i = 0; i < server->callers.n; i++) {
+        struct caller *caller = server->callers.list[i];
+        if (caller->is_usable && !caller->was_preconnected)
+            (void)caller_connect(caller, &why);
+        caller->was_preconnected = true;
+    }
+}
+
+static void tend(void *state)
+{
+    struct server *server = state;
+
+    preconnect(server);
+    tokens_turn(server);
+    probe_tend(&server->probe);
+    server->has_loaded = true;
+    for (size_t i = 0; server->apis[i] != NULL; i++)
+        if (server->apis[i]->tend != NULL)
+            server->has_loaded &= server->apis[i]->tend(server->api_states[i], server->env);
+    set_gauges(server);
     trim_after_crowd(server);
-    timer_set(&server->gauges, server, GAUGES_MS, set_gauges, server);
+    timer_set(&server->tending, server, TEND_MS, tend, server);
+}
+
+static void timers_turn(struct server *server, uint64_t now_ms)
+{
+    uint64_t until_us = clock_mono_us() + TIMERS_SLICE_US;
+    struct heap_timer *alarm;
+
+    while (clock_mono_us() < until_us &&
+           (alarm = timer_heap_take(&server->agenda, now_ms)) != NULL) {
+        struct timer *timer = OWNER_OF(alarm, struct timer, alarm);
+        timer->fire(timer->state);
+        exchanges_release(server);
+    }
 }
 
 /* The sockets come first, so that a request that has arrived is not taken for a slow one. */
@@ -111,14 +164,20 @@ uint64_t server_deadline_ms(void *state)
 {
     const struct server *server = state;
 
-    if (connections_are_due(&server->connections) || server->unparsed.first != NULL)
+    if (connections_are_due(&server->connections))
         return 0;
-    return timer_heap_next_ms(&server->agenda);
+    const uint64_t timer_ms = timer_heap_next_ms(&server->agenda),
+                   request_ms = requests_deadline_ms(server);
+    return timer_ms < request_ms ? timer_ms : request_ms;
 }
 
 void server_health(void *state, struct health *health)
 {
-    probe_report(&((const struct server *)state)->probe, health);
+    const struct server *server = state;
+
+    probe_report(&server->probe, health);
+    health_add(health, "mirrors", server->has_loaded, "%s",
+               server->has_loaded ? "loaded" : "not loaded yet; the log shows the progress");
 }
 
 /* ---- start and stop ---- */
@@ -153,6 +212,8 @@ enum apm_err server_start(struct server *server, struct service_env *env,
 
     server->env = env;
     server->apis = apis;
+    for (size_t i = 0; apis[i] != NULL; i++)
+        server->api_states[i] = mem_new(1, apis[i]->state_size + 1);
     enum apm_err err =
         listeners_read(conf_str(env->conf, SETTING_gateway_listen), &server->listeners, &detail);
     if (err == APM_OK)
@@ -170,7 +231,7 @@ enum apm_err server_start(struct server *server, struct service_env *env,
         return err;
     }
     probe_start(&server->probe, server);
-    set_gauges(server);
+    tend(server);
     return APM_OK;
 }
 
@@ -180,7 +241,8 @@ static void interrupt(struct server *server, bool only_streams)
         const struct list *exchanges = &server->callers.list[i]->exchanges;
         for (struct list_link *link = exchanges->first; link != NULL; link = link->next) {
             struct exchange *exchange = OWNER_OF(link, struct exchange, of_caller);
-            if (exchange->is_stream ? !exchange->is_over : !only_streams)
+            if (exchange->is_stream ? !exchange->is_over
+                                    : !only_streams || exchange->in_queue.list != NULL)
                 exchange_interrupt(exchange);
         }
     }
@@ -215,6 +277,8 @@ void server_stop(void *state)
     probe_stop(&server->probe);
     connections_stop(server);
     callers_stop(server);
+    for (size_t i = 0; i < APIS_MAX; i++)
+        free(server->api_states[i]);
     timer_heap_release(&server->agenda);
     tls_unref(&server->tls);
     apm2_cluster_close(&server->cluster);

@@ -12,10 +12,4 @@ struct server;
 void timer_set(struct timer *timer, struct server *server, uint64_t delay_ms,
                void (*fire)(void *state), void *state);
 
-/* Fires those that are due, for about a millisecond at most. */
-void timers_turn(struct server *server, uint64_t now_ms);
-
-/* Runs the callbacks of the caller's finished calls, likewise. */
-void pendings_turn(struct caller *caller);
-
 #endif

@@ -211,3 +211,14 @@ enum tls_client tls_client_fingerprint(gnutls_session_t session, struct hash *re
     MUST(gnutls_fingerprint(GNUTLS_DIG_SHA256, chain, ret_fingerprint->b, &size) == 0);
     return TLS_CLIENT_SHOWN;
 }
+
+struct client_chain tls_client_chain(gnutls_session_t session)
+{
+    struct client_chain chain = {.n = 0};
+    unsigned n = 0;
+    const gnutls_datum_t *shown = gnutls_certificate_get_peers(session, &n);
+
+    for (; shown != NULL && chain.n < n && chain.n < CLIENT_CHAIN_MAX; chain.n++)
+        chain.list[chain.n] = span_of(shown[chain.n].data, shown[chain.n].size);
+    return chain;
+}

@@ -8,6 +8,7 @@
 
 #include <gnutls/gnutls.h>
 
+#include "common/platform/keys/client_authorities.h"
 #include "common/platform/os/explain.h"
 #include "common/pure/base/ids.h"
 
@@ -34,9 +35,12 @@ bool tls_names_host(const struct tls *tls, const char *host);
 
 enum tls_client { TLS_CLIENT_NONE, TLS_CLIENT_EXPIRED, TLS_CLIENT_SHOWN };
 
-/* The handshake has proven that the client holds the certificate's key. Its issuer plays no part,
- * because callers are known by their fingerprints. */
+/* The handshake has proven that the client holds the certificate's key. Its issuer is not checked.
+ */
 enum tls_client tls_client_fingerprint(gnutls_session_t session, struct hash *ret_fingerprint,
                                        uint64_t *ret_expires_ms);
+
+/* Borrowed from the session. A longer chain is cut short. */
+struct client_chain tls_client_chain(gnutls_session_t session);
 
 #endif

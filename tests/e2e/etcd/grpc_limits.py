@@ -15,9 +15,11 @@ from client import b64
 from grpc_client import METHODS, GrpcClient, Json, pack
 
 HOST, GREEDY, MODEST = sys.argv[1:]
-DATA, HEADERS, RESET, SETTINGS, PING = 0, 1, 3, 4, 6
+DATA, HEADERS, RESET, SETTINGS, PING, GOAWAY = 0, 1, 3, 4, 6, 7
 END_STREAM, END_HEADERS = 1, 4
 CALM = struct.pack(">I", 11)
+REFUSED = struct.pack(">I", 7)
+BEYOND_WINDOW = struct.pack(">I", 3)
 KEY = {"key": b64("k")}
 MIB = 1 << 20
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
@@ -69,9 +71,9 @@ def converse(frames: list[bytes]) -> Iterator[tuple[int, int, bytes]]:
             yield kind, flags, reader.read(size)
 
 
-def expect_reset(answers: Iterator[tuple[int, int, bytes]]) -> None:
+def expect_reset(answers: Iterator[tuple[int, int, bytes]], code: bytes = CALM) -> None:
     last = None
-    assert any((last := answer) == (RESET, 0, CALM) for answer in answers), f"closed after {last}"
+    assert any((last := answer) == (RESET, 0, code) for answer in answers), f"closed after {last}"
 
 
 def expect_early_end(frames: list[bytes]) -> None:
@@ -121,8 +123,25 @@ def many_streams() -> None:
 def unfinished_messages() -> None:
     start = struct.pack(">BI", 0, MIB) + bytes(16000)
     frames = [head(i, "kv/put") + frame(DATA, 0, i, start) for i in streams(1000)]
-    frames += [frame(DATA, 0, i, bytes(16000)) for i in streams(1000)] * 19
     expect_reset(converse(frames))
+    frames += [frame(DATA, 0, i, bytes(16000)) for i in streams(1000)] * 19
+    # By its version, nghttp2 ends the stream or the connection.
+    assert any(k in (RESET, GOAWAY) and BEYOND_WINDOW in p for k, _, p in converse(frames))
+
+
+def wrong_heads() -> None:
+    """Only the last of these is a call of gRPC."""
+    post, kind = b"\0\7:method\4POST", b"\x10application/grpc"
+    good = head(1, "kv/put")[9:]
+    methods = (b"\0\7:method\3GET", b"\0\7:method\4post", b"", post * 2, post + b"\0\2:x\0")
+    blocks = [good.replace(post, other) for other in methods]
+    blocks += [good.replace(post, b"") + post, good.replace(kind, b"\x14application/grpc-web")]
+    key = {"key": b64("heads")}
+    body = call(1, "kv/put", key)[9 + len(good) :]
+    for block in [*blocks, good + b"\0\x0aconnection\5close", good]:
+        answers = converse([frame(HEADERS, END_HEADERS, 1, block), body])
+        assert any(answer[0] == HEADERS for answer in answers)
+        assert ("kvs" in client_of(GREEDY).call("kv/range", **key)) == (block == good), block
 
 
 def unread_answers() -> None:
@@ -132,7 +151,7 @@ def unread_answers() -> None:
 
 def unread_watches() -> None:
     wish = {"create_request": KEY | {"start_revision": 1}}
-    expect_reset(converse([call(i, "watch", wish) for i in streams(2000)]))
+    expect_reset(converse([call(i, "watch", wish) for i in streams(2000)]), REFUSED)
 
 
 def slow_upload() -> None:
@@ -153,6 +172,7 @@ def main() -> None:
     modest = client_of(MODEST)
     modest.call("kv/put", **KEY)
     slow_upload()
+    wrong_heads()
     floods = [pings, cancellations, strangers, many_streams]
     for case in [messages, *floods, unfinished_messages, unread_answers, unread_watches]:
         slowest = 0.0

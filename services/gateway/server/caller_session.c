@@ -1,15 +1,20 @@
 /* One caller: its session with the cluster, and the APIs' state for it. */
+#include "services/gateway/server/caller_session.h"
+
 #include <poll.h>
 #include <stdlib.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"
-#include "services/gateway/server/exchange_state.h"
-#include "services/gateway/server/server.h"
-#include "services/gateway/server/timers.h"
+#include "services/gateway/server/answer.h"
+#include "services/gateway/server/exchange_life.h"
 #include "services/libapm2/apm2_command.h"
+
+/* After this, the sockets and the other callers have their turn. */
+#define SLICE_US 1000u
 
 struct closing {
     struct list_link link;
@@ -32,6 +37,26 @@ const char *caller_prefix(const struct caller *caller)
     return caller->file.prefix;
 }
 
+const struct key_rights *caller_key_rights(const struct caller *caller)
+{
+    return &caller->file.key_rights;
+}
+
+const char *caller_rights(const struct caller *caller)
+{
+    return caller->file.rights;
+}
+
+const char *caller_capability(const struct caller *caller)
+{
+    return caller->file.capability;
+}
+
+bool caller_allows_login(const struct caller *caller)
+{
+    return caller->file.allows_login;
+}
+
 bool caller_covers(const struct caller *caller, const char *name)
 {
     return strncmp(name, caller->file.prefix, strlen(caller->file.prefix)) == 0;
@@ -40,6 +65,16 @@ bool caller_covers(const struct caller *caller, const char *name)
 struct apm2_session *caller_session(const struct caller *caller)
 {
     return caller->session;
+}
+
+const struct service_env *caller_env(const struct caller *caller)
+{
+    return caller->server->env;
+}
+
+bool caller_lacks_quorum(const struct caller *caller)
+{
+    return caller->server->probe.lacks_quorum;
 }
 
 void *caller_state(struct caller *caller, const struct api *api)
@@ -52,6 +87,31 @@ void *caller_state(struct caller *caller, const struct api *api)
     if (caller->states[i] == NULL)
         caller->states[i] = mem_new(1, api->caller_state_size + 1);
     return caller->states[i];
+}
+
+/* A list or a write needs a quorum, which the probe can miss if it lasts only for a moment. */
+static void note_quorum(struct probe *probe, const struct apm2_call *call)
+{
+    if (apm2_call_objects(call) == NULL && apm2_call_revision(call) == 0)
+        return;
+    probe->confirmed_ms = clock_mono_ms();
+    probe->lacks_quorum = false;
+}
+
+static void pendings_turn(struct caller *caller)
+{
+    uint64_t until_us = clock_mono_us() + SLICE_US;
+    struct apm2_call *call;
+
+    while (clock_mono_us() < until_us && (call = apm2_session_next(caller->session)) != NULL) {
+        struct pending *pending = apm2_call_context(call);
+        MUST(pending != NULL && pending->call == call);
+        pending->call = NULL;
+        note_quorum(&caller->server->probe, call);
+        pending->done(pending->state, call);
+        apm2_call_close(&call);
+        exchanges_release(caller->server);
+    }
 }
 
 static bool on_calls_done(void *caller, short revents)
@@ -106,6 +166,9 @@ bool caller_connect(struct caller *caller, struct apm2_error_detail *ret_detail)
     caller->session_fd = apm2_session_fd(session);
     loop_add_fd(server->env->loop, caller->session_fd, POLLIN,
                 (struct loop_fn){on_calls_done, caller});
+    for (size_t i = 0; server->apis[i] != NULL; i++)
+        if (server->apis[i]->open_caller != NULL)
+            server->apis[i]->open_caller(caller, server->api_states[i]);
     return true;
 }
 
@@ -147,7 +210,6 @@ void caller_close(struct caller **caller)
     struct server *server = self->server;
 
     *caller = NULL;
-    probe_forget(&server->probe, self);
     exchanges_end_caller(self);
     for (size_t i = 0; server->apis[i] != NULL; i++) {
         if (self->states[i] != NULL && server->apis[i]->close_caller != NULL)
