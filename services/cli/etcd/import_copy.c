@@ -18,6 +18,8 @@
 #define LEASES_AT_ONCE 256u
 #define BUNDLE_KEYS_MAX 500u
 #define BUNDLE_FULL_BYTES (256u * KIB)
+#define CHECK_KEYS_MAX 10000u
+#define CHECK_FULL_BYTES ((size_t)8 * MIB)
 #define BUNDLE_TIMEOUT_MS 60000u
 /* Leases are renewed when this part of their margin has passed. */
 #define RENEW_SHARE 3u
@@ -97,8 +99,21 @@ enum apm_err import_copy_leases(struct import_copy *copy, struct command_error *
             calls[n] = start_lease(copy, &snapshot->leases[at + n], ret_error);
         for (size_t i = 0; i < n; i++)
             finish_lease(calls[i], &snapshot->leases[at + i], ret_error);
+        import_progress_show(&copy->progress, at + n, snapshot->n_leases,
+                             "leases granted or renewed");
     }
+    copy->renewal_took_ms = clock_mono_ms() - copy->renewed_ms;
     return ret_error->err;
+}
+
+/* Even with a short margin, renewals leave half of the time to the import itself. */
+void import_copy_keep_leases(void *context, struct command_error *error)
+{
+    struct import_copy *copy = context;
+    const uint64_t age_ms = clock_mono_ms() - copy->renewed_ms;
+
+    if (age_ms > copy->margin_ms / RENEW_SHARE && age_ms > 2 * copy->renewal_took_ms)
+        (void)!import_copy_leases(copy, error);
 }
 
 /* ---- keys ---- */
@@ -148,9 +163,10 @@ static struct apm2_event *event_of_key(const struct import_copy *copy, const str
                                        struct command_error *error)
 {
     const struct etcd_name lease = resource_of(copy, key->lease);
+    const struct span value = import_spool_read(&copy->snapshot.spool, &key->value, error);
     const struct apm2_change change = {.name = key->name,
-                                       .value = key->value,
-                                       .value_size = key->value_size,
+                                       .value = value.data,
+                                       .value_size = value.size,
                                        .lease = key->lease != 0 ? lease.text : NULL};
     const struct apm2_transaction transaction = {.size = sizeof(transaction),
                                                  .changes = &change,
@@ -177,11 +193,11 @@ static uint32_t copy_some(const struct import_copy *copy, const size_t *order, s
     for (size_t size = 0; n < n_left && n < BUNDLE_KEYS_MAX && size < (size_t)BUNDLE_FULL_BYTES;
          n++) {
         const struct import_key *key = &copy->snapshot.keys[order[n]];
-        bool is_large = key->value_size > SMALL_VALUE_MAX;
+        bool is_large = key->value.size > SMALL_VALUE_MAX;
         if (is_large && n > 0)
             break;
         events[n] = event_of_key(copy, key, error);
-        size += is_large ? (size_t)BUNDLE_FULL_BYTES : strlen(key->name) + key->value_size;
+        size += is_large ? (size_t)BUNDLE_FULL_BYTES : strlen(key->name) + key->value.size;
     }
     if (error->err == APM_OK)
         submit(copy, events, n, error);
@@ -195,12 +211,9 @@ enum apm_err import_copy_keys(struct import_copy *copy, struct command_error *re
     size_t *order = order_by_age(&copy->snapshot), n = copy->snapshot.n_keys;
 
     for (size_t at = 0; at < n && ret_error->err == APM_OK;) {
-        if (clock_mono_ms() > copy->renewed_ms + copy->margin_ms / RENEW_SHARE &&
-            import_copy_leases(copy, ret_error) != APM_OK)
-            break;
         at += copy_some(copy, order + at, n - at, ret_error);
-        if (say_has_progress())
-            say_progress("%zu of %zu keys copied", at, n);
+        import_progress_show(&copy->progress, at, n, "keys copied");
+        import_copy_keep_leases(copy, ret_error);
     }
     free(order);
     return ret_error->err;
@@ -208,43 +221,86 @@ enum apm_err import_copy_keys(struct import_copy *copy, struct command_error *re
 
 /* ---- the check ---- */
 
-static bool is_copy(const struct import_copy *copy, const struct apm2_objects *ours)
+static enum apm_err fail_as_different(struct command_error *error)
 {
-    size_t *order = order_by_age(&copy->snapshot);
-    bool is_same = ours->n == copy->snapshot.n_keys;
+    return command_fail(
+        error, APM_ERR_FAILED,
+        "the copy differs from what was read: something else has written the caller's keys");
+}
 
-    for (size_t i = 0; is_same && i < ours->n; i++) {
-        const struct import_key *key = &copy->snapshot.keys[order[i]];
-        const struct apm2_object *object = ours->list[order[i]];
-        is_same = strcmp(object->name, key->name) == 0 &&
-                  span_eq(span_of(object->value, object->value_size),
-                          span_of(key->value, key->value_size)) &&
-                  etcd_name_to_lease(copy->caller->prefix, object->lease) == key->lease &&
-                  object->revision > copy->snapshot.revision &&
-                  (i == 0 || object->created_revision > ours->list[order[i - 1]]->created_revision);
+static bool is_copy(const struct import_copy *copy, const struct import_key *key,
+                    const struct apm2_object *object, struct command_error *error)
+{
+    return strcmp(object->name, key->name) == 0 &&
+           span_eq(span_of(object->value, object->value_size),
+                   import_spool_read(&copy->snapshot.spool, &key->value, error)) &&
+           etcd_name_to_lease(copy->caller->prefix, object->lease) == key->lease &&
+           object->revision > copy->snapshot.revision;
+}
+
+/* Compares some keys from `first` on with their copies, and returns how many. */
+static size_t compare_some(struct import_copy *copy, size_t first, struct command_error *error)
+{
+    struct import_key *keys = copy->snapshot.keys + first;
+    struct apm2_objects *ours = NULL;
+    struct apm2_error_detail why;
+    size_t n = 0;
+
+    for (size_t size = 0;
+         first + n < copy->snapshot.n_keys && n < CHECK_KEYS_MAX && size < CHECK_FULL_BYTES; n++)
+        size += keys[n].value.size;
+    const struct apm2_selection part = {.size = sizeof(part), .from = keys[0].name, .limit = n};
+    if (!apm2_objects_list(copy->reading.session, &part, &ours, &why)) {
+        (void)command_fail_detail(error, &why);
+        return 0;
     }
+    bool is_same = ours->n == n;
+    for (size_t i = 0; is_same && i < n; i++) {
+        is_same = is_copy(copy, &keys[i], ours->list[i], error);
+        keys[i].copy_created = ours->list[i]->created_revision;
+    }
+    apm2_objects_free(&ours);
+    if (!is_same && error->err == APM_OK)
+        (void)fail_as_different(error);
+    return n;
+}
+
+static bool has_kept_order(const struct import_snapshot *snapshot)
+{
+    size_t *order = order_by_age(snapshot);
+    bool is_kept = true;
+
+    for (size_t i = 1; is_kept && i < snapshot->n_keys; i++)
+        is_kept = snapshot->keys[order[i]].copy_created > snapshot->keys[order[i - 1]].copy_created;
     free(order);
-    return is_same;
+    return is_kept;
 }
 
 enum apm_err import_copy_verify(struct import_copy *copy, uint64_t *ret_revision,
                                 struct command_error *ret_error)
 {
-    const struct apm2_selection all = {.size = sizeof(all), .prefix = copy->caller->prefix};
+    const struct apm2_selection all = {
+        .size = sizeof(all), .prefix = copy->caller->prefix, .only_counts = true};
     char name[EVENT_RESOURCE_MAX + sizeof(ETCD_COMPACTED_NAME)], value[24];
+    const size_t n = copy->snapshot.n_keys;
     struct apm2_objects *ours = NULL;
     struct apm2_error_detail why;
 
+    for (size_t at = 0; at < n && ret_error->err == APM_OK;) {
+        at += compare_some(copy, at, ret_error);
+        import_progress_show(&copy->progress, at, n, "keys compared");
+        import_copy_keep_leases(copy, ret_error);
+    }
+    if (ret_error->err != APM_OK)
+        return ret_error->err;
     if (!apm2_objects_list(copy->reading.session, &all, &ours, &why))
         return command_fail_detail(ret_error, &why);
-    bool is_same = is_copy(copy, ours);
+    bool is_same = ours->count == n && has_kept_order(&copy->snapshot);
     (void)snprintf(name, sizeof(name), "%s" ETCD_COMPACTED_NAME, copy->caller->prefix);
     (void)snprintf(value, sizeof(value), "%llu", (unsigned long long)ours->revision);
     apm2_objects_free(&ours);
     if (!is_same)
-        return command_fail(
-            ret_error, APM_ERR_FAILED,
-            "the copy differs from what was read: something else has written the caller's keys");
+        return fail_as_different(ret_error);
     const struct apm2_change floor = {.name = name, .value = value, .value_size = strlen(value)};
     return apm2_object_put(copy->reading.session, &floor, 0, ret_revision, &why)
                ? APM_OK

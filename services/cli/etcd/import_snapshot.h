@@ -5,14 +5,16 @@
 #ifndef APM2_IMPORT_SNAPSHOT_H
 #define APM2_IMPORT_SNAPSHOT_H
 
+#include "services/cli/etcd/import_progress.h"
 #include "services/cli/etcd/import_source.h"
+#include "services/cli/etcd/import_spool.h"
 #include "services/libapm2/apm2_objects.h"
 
 struct import_key {
     char *name;
-    uint8_t *value;
-    size_t value_size;
+    struct spooled_value value;
     int64_t created, modified, lease;
+    uint64_t copy_created; /* our revision, once the copy has been read back */
 };
 
 struct import_lease {
@@ -27,14 +29,32 @@ struct import_snapshot {
     size_t n_keys;
     struct import_lease *leases; /* by id; every key's is among them */
     size_t n_leases;
-    int page_keys; /* how many the next request asks for */
+    struct import_spool spool;
+};
+
+/* How much of each key is read. */
+enum import_depth { IMPORT_NAMES, IMPORT_SIZES, IMPORT_VALUES };
+
+struct import_reading {
+    const struct import_source *source;
+    const char *prefix;
+    enum import_depth depth;
+    struct import_progress *progress;
+    /* Runs after each request to etcd, unless it is NULL. */
+    void (*between)(void *context, struct command_error *error);
+    void *context;
 };
 
 /* TOO_LARGE for a key, a value or a TTL that cannot be stored. Release it in any case. */
-WARN_UNUSED enum apm_err import_snapshot_read(const struct import_source *source,
-                                              const char *prefix, struct import_snapshot *snapshot,
+WARN_UNUSED enum apm_err import_snapshot_read(const struct import_reading *reading,
+                                              struct import_snapshot *snapshot,
                                               struct command_error *ret_error);
 void import_snapshot_release(struct import_snapshot *snapshot);
+
+/* Whether etcd is still at the snapshot's revision. */
+bool import_snapshot_is_current(const struct import_snapshot *snapshot,
+                                const struct import_source *source,
+                                struct command_error *ret_error);
 
 /* The name of a key that a client has changed between the two. NULL: only leases have run out. */
 const char *import_snapshot_find_change(const struct import_snapshot *before,

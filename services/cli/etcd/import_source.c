@@ -15,7 +15,7 @@
 
 #define CONNECT_TIMEOUT_S 10
 #define READ_TIMEOUT_S 60
-#define ANSWER_BYTES_MAX (1024u * MIB)
+#define ANSWER_BYTES_MAX (64u * MIB)
 
 static const char *last_trouble(void)
 {
@@ -85,7 +85,7 @@ json_t *import_source_call(const struct import_source *source, const char *path,
     ERR_clear_error();
     transfer(source, path, body != NULL ? body : "{}", &text);
     const char *content = strstr(buf_str(&text), "\r\n\r\n");
-    json_t *answer = content != NULL ? json_loads(content, 0, NULL) : NULL;
+    json_t *answer = content != NULL && !text.overflow ? json_loads(content, 0, NULL) : NULL;
     const char *refusal = json_string_value(json_object_get(answer, "message"));
     if (text.size == 0) {
         (void)command_fail(ret_error, APM_ERR_UNREACHABLE, "etcd at %s:%s: %s", source->host,
@@ -95,6 +95,9 @@ json_t *import_source_call(const struct import_source *source, const char *path,
             source->tls == NULL
                 ? "check the URL, and that etcd runs"
                 : "check the URL; https may need --etcd-cacert, --etcd-cert and --etcd-key");
+    } else if (text.overflow) {
+        (void)command_fail(ret_error, APM_ERR_TOO_LARGE, "etcd's answer to %s exceeds 64 MiB",
+                           path);
     } else if (refusal != NULL) {
         bool is_large = strstr(refusal, "larger than max") != NULL;
         (void)command_fail(ret_error, is_large ? APM_ERR_TOO_LARGE : APM_ERR_REJECTED,

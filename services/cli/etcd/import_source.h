@@ -23,7 +23,7 @@ WARN_UNUSED enum apm_err import_source_open(const struct invocation *invocation,
 void import_source_close(struct import_source *source);
 
 /* Posts to /v3/PATH, and consumes the request. NULL: it has failed, with TOO_LARGE if the answer
- * exceeds the 4 MiB that etcd 3.4 sends as JSON. */
+ * exceeds the 4 MiB that etcd 3.4 sends as JSON, or 64 MiB. */
 json_t *import_source_call(const struct import_source *source, const char *path, json_t *request,
                            struct command_error *ret_error);
 

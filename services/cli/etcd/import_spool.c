@@ -1,0 +1,85 @@
+#include "services/cli/etcd/import_spool.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/platform/os/disk_room.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/object/object_fact.h"
+
+#define MEMORY_BYTES_MAX (UINT64_C(32) * MIB)
+
+static const char *folder(void)
+{
+    const char *given = getenv("TMPDIR");
+
+    return given != NULL && given[0] != 0 ? given : "/var/tmp";
+}
+
+static bool open_file(struct import_spool *spool)
+{
+    spool->fd = open(folder(), O_TMPFILE | O_EXCL | O_RDWR | O_CLOEXEC, 0600);
+    if (spool->fd < 0)
+        return false;
+    (void)signal(SIGXFSZ, SIG_IGN);
+    spool->buffer = mem_new((size_t)OBJECT_VALUE_MAX, 1);
+    return true;
+}
+
+/* A validator may be using the same disk. */
+static bool is_disk_full(void)
+{
+    struct disk_room room;
+
+    return disk_room_of(folder(), &room) && disk_is_full(&room);
+}
+
+static bool append(struct import_spool *spool, const uint8_t *bytes, size_t size)
+{
+    if (spool->has_failed)
+        return false;
+    spool->has_failed = (spool->buffer == NULL && !open_file(spool)) || is_disk_full() ||
+                        pwrite(spool->fd, bytes, size, (off_t)spool->file_bytes) != (ssize_t)size;
+    if (spool->has_failed)
+        (void)fprintf(stderr,
+                      "apm2: note: %s is full or cannot be written, so the remaining values stay "
+                      "in memory; TMPDIR can name another folder\n",
+                      folder());
+    return !spool->has_failed;
+}
+
+struct spooled_value import_spool_add(struct import_spool *spool, uint8_t *bytes, size_t size)
+{
+    const struct spooled_value in_file = {.offset = spool->file_bytes, .size = size};
+
+    if (spool->memory_bytes + size <= MEMORY_BYTES_MAX || !append(spool, bytes, size)) {
+        spool->memory_bytes += size;
+        return (struct spooled_value){.bytes = bytes, .size = size};
+    }
+    spool->file_bytes += size;
+    free(bytes);
+    return in_file;
+}
+
+struct span import_spool_read(const struct import_spool *spool, const struct spooled_value *value,
+                              struct command_error *ret_error)
+{
+    if (value->bytes != NULL)
+        return span_of(value->bytes, value->size);
+    if (pread(spool->fd, spool->buffer, value->size, (off_t)value->offset) == (ssize_t)value->size)
+        return span_of(spool->buffer, value->size);
+    (void)command_fail(
+        ret_error, APM_ERR_FAILED,
+        "cannot read the temporary file in %s; set TMPDIR to a folder on another disk", folder());
+    return span_of(NULL, 0);
+}
+
+void import_spool_release(struct import_spool *spool)
+{
+    if (spool->buffer != NULL)
+        (void)close(spool->fd);
+    free(spool->buffer);
+}
