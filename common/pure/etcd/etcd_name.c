@@ -122,6 +122,11 @@ struct etcd_range etcd_range_of(const char *prefix, struct span key, struct span
                                room[0].text, room[1].text};
 }
 
+struct etcd_range etcd_range_below(const char *prefix, struct etcd_name room[2])
+{
+    return etcd_range_of(prefix, span_of(NULL, 0), span_of("", 1), room);
+}
+
 bool etcd_range_has(const struct etcd_range *range, const char *name)
 {
     if (range->kind == ETCD_RANGE_MANY)

@@ -46,6 +46,8 @@ struct etcd_range {
  * `room`. */
 struct etcd_range etcd_range_of(const char *prefix, struct span key, struct span end,
                                 struct etcd_name room[2]);
+/* All names that begin with the prefix. */
+struct etcd_range etcd_range_below(const char *prefix, struct etcd_name room[2]);
 bool etcd_range_has(const struct etcd_range *range, const char *name);
 bool etcd_range_eq(const struct etcd_range *a, const struct etcd_range *b);
 /* A text with which all names of an ETCD_RANGE_MANY begin. */

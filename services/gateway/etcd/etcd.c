@@ -1,8 +1,16 @@
 #include "services/gateway/etcd/etcd.h"
 
-#include "services/gateway/etcd/etcd_handlers.h"
-#include "services/gateway/etcd/etcd_request.h"
 #include <stdlib.h>
+
+#include "services/gateway/etcd/etcd_feed.h"
+#include "services/gateway/etcd/etcd_handlers.h"
+#include "services/gateway/etcd/etcd_mirrors.h"
+#include "services/gateway/etcd/etcd_request.h"
+
+static void open_caller(struct caller *caller, void *mirrors)
+{
+    etcd_mirrors_add(mirrors, &etcd_memory_of(caller)->mirror, caller);
+}
 
 static void close_caller(struct caller *caller, void *state)
 {
@@ -10,6 +18,7 @@ static void close_caller(struct caller *caller, void *state)
 
     (void)caller;
     etcd_lock_cancel_withdrawals(&memory->withdrawals);
+    etcd_feeds_close(&memory->feeds);
     etcd_mirror_close(&memory->mirror);
     free(memory->leases);
 }
@@ -49,19 +58,40 @@ static void refuse_unimplemented(struct exchange *exchange)
     fail(exchange, ETCD_UNIMPLEMENTED, exchange_route(exchange)->data);
 }
 
+static void enter(struct exchange *exchange, void (*handle)(struct exchange *exchange))
+{
+    if (etcd_lacks_leader(exchange) && etcd_demands_leader(exchange))
+        fail(exchange, ETCD_NO_LEADER, "");
+    else
+        handle(exchange);
+}
+
+#define ENTRY(path, method, handle, flags)                                                         \
+    static void enter_##handle(struct exchange *exchange)                                          \
+    {                                                                                              \
+        enter(exchange, handle);                                                                   \
+    }
+ETCD_CALLS(ENTRY)
+
 /* Clients choose the first segment by the version of etcd that they expect. */
 #define ROUTE(path, handle, flags, data)                                                           \
     {"POST", "/v3" path, handle, flags, data}, {"POST", "/v3beta" path, handle, flags, data},      \
     {                                                                                              \
         "POST", "/v3alpha" path, handle, flags, data                                               \
     }
-#define CALL(path, handle, flags) ROUTE(path, handle, flags, NULL)
+#define CALL(path, handle, flags) ROUTE(path, enter_##handle, flags, NULL)
 #define UNIMPLEMENTED(path, why) ROUTE(path, refuse_unimplemented, ROUTE_RAW_BODY, why)
 
 #define JSON_ROUTE(path, method, handle, flags) CALL(path, handle, flags),
-#define GRPC_ROUTE(path, method, handle, flags) {NULL, method, handle, flags, NULL},
+#define GRPC_ROUTE(path, method, handle, flags) {NULL, method, enter_##handle, flags, NULL},
 
-static const struct route grpc_routes[] = {ETCD_CALLS(GRPC_ROUTE){NULL, NULL, NULL, 0, NULL}};
+static const struct route grpc_routes[] = {
+    {NULL, "/grpc.health.v1.Health/Check", etcd_health_check, ROUTE_OPEN, NULL},
+    {NULL, "/grpc.health.v1.Health/Watch", etcd_health_watch, ROUTE_OPEN, NULL},
+    {NULL, "/etcdserverpb.Maintenance/Snapshot", refuse_unimplemented, 0,
+     "snapshots; back up the ledger instead, see `apm2 help ledger`"},
+    ETCD_CALLS(GRPC_ROUTE){NULL, NULL, NULL, 0, NULL},
+};
 
 static const struct route routes[] = {
     ETCD_CALLS(JSON_ROUTE) /* and the older paths of three: */
@@ -69,7 +99,12 @@ static const struct route routes[] = {
     CALL("/kv/lease/timetolive", etcd_lease_time_to_live, 0),
     CALL("/kv/lease/leases", etcd_lease_list, 0),
     {"GET", "/version", etcd_server_version, ROUTE_OPEN | ROUTE_RAW_BODY, NULL},
-    {"GET", "/health", etcd_server_health, ROUTE_OPEN | ROUTE_RAW_BODY, NULL},
+    {"GET", "/health", etcd_health, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, NULL},
+    {"GET", "/livez", etcd_health_live, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, NULL},
+    {"GET", "/livez/{}", etcd_health_live, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, "one"},
+    {"GET", "/readyz", etcd_health_ready, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, NULL},
+    {"GET", "/readyz/{}", etcd_health_ready, ROUTE_OPEN | ROUTE_RAW_BODY | ROUTE_REPEATS, "one"},
+    {"GET", "/metrics", etcd_health_metrics, ROUTE_RAW_BODY, NULL},
 
     UNIMPLEMENTED("/auth/{*}", "users and roles; manage callers with `apm2 gateway`"),
     UNIMPLEMENTED("/cluster/{*}", "changes of members; see `apm2 help consensus`"),
@@ -88,5 +123,9 @@ const struct api etcd_api = {
     .realms = realms,
     .refuse = refuse,
     .caller_state_size = sizeof(struct etcd_memory),
+    .checks_key_rights = true,
+    .state_size = sizeof(struct etcd_mirrors),
+    .tend = etcd_mirrors_tend,
+    .open_caller = open_caller,
     .close_caller = close_caller,
 };

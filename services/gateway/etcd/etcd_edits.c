@@ -258,6 +258,11 @@ void etcd_edits_of_plan(const struct etcd_plan *plan, struct object_edits *ret_e
                                      .name = log_text(change->name),
                                      .value = span_of(change->value, change->value_size),
                                      .lease = log_text(change->lease)};
+        if (plan->ranges[change - plan->changes] != NULL) {
+            edit->action = OBJECT_DELETE_RANGE;
+            edit->to = end_of(plan->ranges[change - plan->changes]);
+            edit->count = plan->weights[change - plan->changes];
+        }
         if (change->lease_id != NULL)
             memcpy(edit->lease_id.b, change->lease_id, sizeof(edit->lease_id.b));
     }

@@ -174,8 +174,12 @@ static void on_news(void *state)
     struct etcd_queue *queue = &job->queue;
     struct etcd_batch batch;
 
-    if (queue->feed.listener.link.list == NULL || !exchange_has_room(queue->request.exchange))
+    if (!queue->feed.is_started)
         return;
+    if (!exchange_has_room(queue->request.exchange)) {
+        etcd_feed_pause(&queue->feed);
+        return;
+    }
     if (!exchange_has_bulk_room(queue->request.exchange)) {
         etcd_feed_wake_in(&queue->feed, EXCHANGE_BULK_PAUSE_MS);
         return;

@@ -75,3 +75,10 @@ enum etcd_error_kind etcd_error_of_name(const char *name)
             return meanings[i].kind;
     return ETCD_UNAVAILABLE;
 }
+
+bool etcd_error_is_passing(const char *name)
+{
+    return (etcd_error_of_name(name) == ETCD_UNAVAILABLE || strcmp(name, "UNDECIDED") == 0) &&
+           strcmp(name, "PROGRAM_TOO_OLD") != 0 && strcmp(name, "NOT_FOUND") != 0 &&
+           strcmp(name, "CORRUPT") != 0;
+}

@@ -81,4 +81,7 @@ bool etcd_error_explain(struct etcd_error *ret_error, enum etcd_error_kind kind,
  * ETCD_UNAVAILABLE, which a client never takes for a "no". */
 enum etcd_error_kind etcd_error_of_name(const char *name);
 
+/* Whether a read or a watch that has failed so may succeed if it is merely repeated. */
+bool etcd_error_is_passing(const char *name);
+
 #endif

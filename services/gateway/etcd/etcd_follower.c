@@ -29,35 +29,41 @@ bool etcd_follower_start(struct etcd_follower *follower, uint64_t revision,
     (void)snprintf(from, sizeof(from), "%" PRIu64, revision + 1);
     follower->revision = follower->store.floor = revision;
     follower->open_until = follower->reached = 0;
-    follower->store.random = apm2_nonce();
+    follower->store.index.random = apm2_nonce();
     if (!apm2_watch_objects(caller_session(follower->caller), &options, &follower->watch, ret_why))
         return false;
     apm2_watch_make_bare(follower->watch);
     return true;
 }
 
-void etcd_follower_stop(struct etcd_follower *follower)
+void etcd_follower_end_watch(struct etcd_follower *follower)
 {
     pending_cancel(&follower->news);
     pending_cancel(&follower->reach);
     apm2_watch_close(&follower->watch);
+}
+
+void etcd_follower_stop(struct etcd_follower *follower)
+{
+    etcd_follower_end_watch(follower);
     etcd_store_clear(&follower->store);
 }
 
-void etcd_follower_move(struct etcd_follower *to, struct etcd_follower *from)
+static bool wants(const struct etcd_follower *follower, const struct apm2_object *object)
 {
-    etcd_follower_stop(to);
-    pending_cancel(&from->news);
-    pending_cancel(&from->reach);
-    *to = *from;
-    *from = (struct etcd_follower){.watch = NULL};
+    if (follower->until != 0 && object->revision > follower->until)
+        return false;
+    if (follower->gaps_of == NULL)
+        return follower->range == NULL || etcd_range_has(follower->range, object->name);
+    const struct etcd_key *key = etcd_index_find(&follower->gaps_of->index, object->name);
+    return key != NULL && key->has_gap;
 }
 
 static void take(struct etcd_follower *follower, const struct apm2_item *item, uint64_t now_ms)
 {
     if (item->object == NULL || item->revision <= follower->revision)
         return;
-    if (follower->range == NULL || etcd_range_has(follower->range, item->object->name))
+    if (wants(follower, item->object))
         etcd_store_apply(&follower->store, item->object, item->kind != APM2_ITEM_PUT, now_ms);
     bool is_whole = item->n_following == 0 && item->complete_at == item->revision;
     follower->revision = item->revision - !is_whole;
@@ -135,4 +141,17 @@ enum etcd_pump etcd_follower_pump(struct etcd_follower *follower, struct apm2_er
         apm2_watch_drop_item(follower->watch);
     }
     return ETCD_PUMP_MORE;
+}
+
+enum etcd_pump etcd_follower_pump_to(struct etcd_follower *follower, uint64_t revision,
+                                     struct apm2_error_detail *ret_why)
+{
+    const enum etcd_pump result = etcd_follower_pump(follower, ret_why);
+
+    if (result == ETCD_PUMP_FAILED)
+        return result;
+    if (etcd_follower_has(follower, revision))
+        return ETCD_PUMP_ARRIVED;
+    etcd_follower_hurry(follower, revision);
+    return result;
 }

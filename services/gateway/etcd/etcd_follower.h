@@ -18,7 +18,9 @@ struct etcd_follower {
     void (*wake)(void *state);      /* it should be pumped */
     void *state;
 
-    bool defers_large; /* a large change stays in libapm2, where watches share it */
+    uint64_t until;                   /* later changes are ignored; 0: none is */
+    const struct etcd_store *gaps_of; /* only keys that have a gap there are kept; NULL: all */
+    bool defers_large;                /* a large change stays in libapm2, where watches share it */
     struct etcd_store store;
     uint64_t revision; /* the store has all changes up to it, and perhaps some later ones */
 
@@ -31,8 +33,7 @@ struct etcd_follower {
 /* Follows the changes after this revision. */
 bool etcd_follower_start(struct etcd_follower *follower, uint64_t revision,
                          struct apm2_error_detail *ret_why);
-/* Stops `to`, and leaves `from` idle. Pump `to` afterwards. */
-void etcd_follower_move(struct etcd_follower *to, struct etcd_follower *from);
+void etcd_follower_end_watch(struct etcd_follower *follower);
 /* Also clears the store. */
 void etcd_follower_stop(struct etcd_follower *follower);
 
@@ -40,6 +41,7 @@ enum etcd_pump {
     ETCD_PUMP_DRAINED, /* `wake` will run when there is more */
     ETCD_PUMP_MORE,
     ETCD_PUMP_DEFERRED,
+    ETCD_PUMP_ARRIVED, /* only of etcd_follower_pump_to */
     ETCD_PUMP_FAILED
 };
 
@@ -51,5 +53,9 @@ enum etcd_pump etcd_follower_pump(struct etcd_follower *follower,
 bool etcd_follower_has(struct etcd_follower *follower, uint64_t revision);
 /* Asks the validators at once for such a revision, unless a question is under way. */
 void etcd_follower_hurry(struct etcd_follower *follower, uint64_t revision);
+
+/* Pumps once, and hurries towards such a revision. */
+enum etcd_pump etcd_follower_pump_to(struct etcd_follower *follower, uint64_t revision,
+                                     struct apm2_error_detail *ret_why);
 
 #endif

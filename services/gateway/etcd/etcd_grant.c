@@ -12,15 +12,25 @@
 #include "common/platform/os/mem.h"
 
 /* Leases whose grant and TTL are remembered, so that a renewal needs no read. */
-#define CACHED_LEASES 32749u
+#define CACHE_SETS 8191u
+#define CACHE_WAYS 8u
 
+/* The lease's entry. A new one has no TTL, and replaces the least recently used of its set. */
 static struct etcd_lease *cached(const struct etcd_grant *grant)
 {
     struct etcd_memory *memory = grant->request->memory;
+    size_t i = 0;
 
     if (memory->leases == NULL)
-        memory->leases = mem_new(CACHED_LEASES, sizeof(*memory->leases));
-    return &memory->leases[(uint64_t)grant->lease.id % CACHED_LEASES];
+        memory->leases = mem_new((size_t)CACHE_SETS * CACHE_WAYS, sizeof(*memory->leases));
+    struct etcd_lease *set = &memory->leases[(uint64_t)grant->lease.id % CACHE_SETS * CACHE_WAYS];
+    while (i < CACHE_WAYS - 1 && set[i].id != grant->lease.id)
+        i++;
+    const struct etcd_lease entry =
+        set[i].id == grant->lease.id ? set[i] : (struct etcd_lease){.id = grant->lease.id};
+    memmove(set + 1, set, i * sizeof(*set));
+    set[0] = entry;
+    return set;
 }
 
 void etcd_grant_cancel(struct etcd_grant *grant)
@@ -231,8 +241,7 @@ void etcd_grant_renew(struct etcd_grant *grant, int64_t id)
 {
     if (!begin(grant, id))
         return;
-    grant->is_from_cache =
-        grant->wants_grace && cached(grant)->id == id && cached(grant)->ttl_s > 0;
+    grant->is_from_cache = grant->wants_grace && cached(grant)->ttl_s > 0;
     if (!grant->is_from_cache) {
         find(grant, SINCE_RECOVERY, begin_renewal);
         return;

@@ -42,7 +42,12 @@ ETCD_CALLS(ETCD_HANDLER)
 #undef ETCD_HANDLER
 
 void etcd_server_version(struct exchange *exchange);
-void etcd_server_health(struct exchange *exchange);
+void etcd_health(struct exchange *exchange);
+void etcd_health_live(struct exchange *exchange);
+void etcd_health_ready(struct exchange *exchange);
+void etcd_health_check(struct exchange *exchange);
+void etcd_health_watch(struct exchange *exchange);
+void etcd_health_metrics(struct exchange *exchange);
 
 void etcd_lock_cancel_withdrawals(struct list *withdrawals);
 

@@ -234,7 +234,7 @@ static bool is_shown(const ProtobufCFieldDescriptor *field, const void *value,
                      const void *quantifier)
 {
     if (field->label == PROTOBUF_C_LABEL_REPEATED)
-        return *(const size_t *)quantifier > 0 || field->type == PROTOBUF_C_TYPE_STRING;
+        return *(const size_t *)quantifier > 0 || strstr(field->name, "URLs") != NULL;
     if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0)
         return *(const uint32_t *)quantifier == field->id;
     if (field->type == PROTOBUF_C_TYPE_MESSAGE)

@@ -148,8 +148,17 @@ static void on_keys(void *state, struct apm2_call *call)
 {
     struct job *job = state;
 
-    if (etcd_request_check(&job->request, call))
-        answer_time_to_live(job, apm2_call_objects(call));
+    if (!etcd_request_check(&job->request, call))
+        return;
+    const struct apm2_objects *keys = apm2_call_objects(call);
+    for (size_t i = 0; i < keys->n; i++) {
+        const struct etcd_range key = {ETCD_RANGE_ONE, keys->list[i]->name, ""};
+        if (!etcd_request_may(&job->request, &key, false)) {
+            etcd_request_refuse(&job->request, ETCD_DENIED);
+            return;
+        }
+    }
+    answer_time_to_live(job, keys);
 }
 
 static void on_found(void *state)

@@ -7,22 +7,25 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/limits.h"
 
-#define PATIENCE_MS 3000u
-#define REPLAY_MS 2000u
 #define RETRY_MS 1000u
-#define RETRY_TOO_LARGE_MS 600000u
+#define RETRY_REFUSED_MS 60000u
+/* An outgrown mirror tries again after a second for each MiB that it had, within these bounds. */
+#define RETRY_OUTGROWN_MIN_MS 10000u
+#define RETRY_OUTGROWN_MAX_MS 600000u
+/* Longer than a quiet watch waits between two answers. */
+#define SILENCE_MS 4000u
 #define PROBE_TIMEOUT_MS 5000u
 #define PROBE_PAUSE_MS 50u
 /* The watch usually brings a write as soon as its outcome comes, without being hurried. */
 #define HURRY_AFTER_MS 3u
 #define SLICE_US 1000u
-#define TIDY_MS 10000u
 
-/* History is kept for ten minutes, or for 30 seconds if it is large, and while it is small. */
+/* If the budget allows, history is kept for ten minutes, and while it is small. */
 #define HISTORY_MS 600000u
-#define LARGE_HISTORY_MS 30000u
-#define LARGE_HISTORY_SHARE 4u
-#define SMALL_HISTORY_BYTES (4u * MIB)
+#define SMALL_HISTORY_BYTES ((size_t)4 * MIB)
+/* A new change counts as pinned, so that watches get it. Pins may exceed the budget by a little. */
+#define FRESH_MS 500u
+#define PINNED_BYTES_MAX ((size_t)32 * MIB)
 
 static void turn(void *state);
 
@@ -39,54 +42,45 @@ static struct etcd_wait *wait_of(struct list_link *link)
 static void tell_listeners(struct etcd_mirror *mirror)
 {
     mirror->told_revision = mirror->follower.revision;
+    mirror->was_loading = etcd_mirror_is_loading(mirror);
     for (struct list_link *link = mirror->listeners.first; link != NULL; link = link->next) {
         struct etcd_listener *listener = OWNER_OF(link, struct etcd_listener, link);
         listener->notify(listener);
     }
 }
 
-/* ---- filling and dropping ---- */
+/* ---- loading and dropping ---- */
 
-static void drop(struct etcd_mirror *mirror, const char *why, uint64_t retry_ms)
+bool etcd_mirror_is_loading(const struct etcd_mirror *mirror)
+{
+    return mirror->bytes_max > 0 && !mirror->is_outgrown && !mirror->is_refused &&
+           (!mirror->is_ready || mirror->past.phase != ETCD_PAST_IDLE);
+}
+
+static void empty(struct etcd_mirror *mirror)
+{
+    etcd_load_stop(&mirror->load);
+    etcd_past_stop(&mirror->past);
+    etcd_follower_stop(&mirror->follower);
+    mirror->is_ready = false;
+}
+
+static void drop(struct etcd_mirror *mirror, const char *why, uint64_t pause_ms)
 {
     LOG_WARN("no_mirror", F_STR("caller", caller_name(mirror->follower.caller)),
-             F_STR("detail", why), F_U64("retry_ms", retry_ms));
-    etcd_follower_stop(&mirror->follower);
-    etcd_follower_stop(&mirror->replay);
-    mirror->is_ready = false;
-    mirror->patient_until_ms = mirror->probed_at = 0;
-    mirror->retry_ms = clock_mono_ms() + retry_ms;
+             F_STR("detail", why), F_U64("retry_ms", pause_ms));
+    empty(mirror);
+    mirror->probed_at = 0;
+    mirror->dropped_ms = clock_mono_ms();
+    mirror->pause_ms = pause_ms;
     tell_listeners(mirror);
     turn_in(mirror, 0);
 }
 
-static void drop_as_too_large(struct etcd_mirror *mirror)
+static void drop_for(struct etcd_mirror *mirror, const struct apm2_error_detail *why)
 {
-    drop(mirror, "its keys need more than gateway_mirror_memory; raise that", RETRY_TOO_LARGE_MS);
-}
-
-static bool must_trim(const struct etcd_mirror *mirror, uint64_t now_ms)
-{
-    const struct etcd_store *store = &mirror->follower.store;
-
-    if (store->log_first == store->log_end ||
-        store->log[store->log_first]->object.revision > mirror->follower.revision)
-        return false;
-    uint64_t age_ms = now_ms - store->log[store->log_first]->seen_ms;
-    return store->n_bytes > mirror->bytes_max ||
-           (age_ms > LARGE_HISTORY_MS &&
-            store->n_history_bytes > mirror->bytes_max / LARGE_HISTORY_SHARE) ||
-           (age_ms > HISTORY_MS && store->n_history_bytes > SMALL_HISTORY_BYTES);
-}
-
-static void trim(struct etcd_mirror *mirror)
-{
-    const struct etcd_store *store = &mirror->follower.store;
-
-    for (uint64_t now_ms = clock_mono_ms(); must_trim(mirror, now_ms);)
-        etcd_store_trim(&mirror->follower.store);
-    if (store->n_bytes > mirror->bytes_max + store->n_history_bytes)
-        drop_as_too_large(mirror);
+    mirror->is_refused = !etcd_error_is_passing(why->error);
+    drop(mirror, why->text, mirror->is_refused ? RETRY_REFUSED_MS : RETRY_MS);
 }
 
 static void on_news(void *state)
@@ -97,120 +91,182 @@ static void on_news(void *state)
     turn_in(mirror, 0);
 }
 
-static void on_tidy(void *state)
+static void load_after(struct etcd_mirror *mirror, uint64_t pause_ms)
 {
-    struct etcd_mirror *mirror = state;
-
-    on_news(mirror);
-    if (mirror->is_ready)
-        timer_start(&mirror->tidy, mirror->follower.caller, TIDY_MS, on_tidy, mirror);
-}
-
-static void on_listed(void *state, struct apm2_call *call)
-{
-    struct etcd_mirror *mirror = state;
-    const struct apm2_objects *all = apm2_call_objects(call);
-    struct etcd_store *store = &mirror->follower.store;
-    struct apm2_error_detail why;
-
-    if (!apm2_call_result(call, &why) ||
-        !etcd_follower_start(&mirror->follower, all->revision, &why)) {
-        if (strcmp(why.error, "TOO_LARGE") == 0)
-            drop_as_too_large(mirror);
-        else
-            drop(mirror, why.text, RETRY_MS);
+    if (mirror->is_ready || mirror->load.follower != NULL || mirror->bytes_max == 0 ||
+        clock_mono_ms() < mirror->dropped_ms + pause_ms)
         return;
-    }
-    for (size_t i = 0; i < all->n && store->n_bytes <= mirror->bytes_max; i++)
-        etcd_store_load(store, all->list[i]);
-    mirror->is_ready = true;
-    mirror->listed_at = all->revision;
-    trim(mirror);
-    tell_listeners(mirror);
-    on_tidy(mirror);
-}
-
-void etcd_mirror_use(struct etcd_mirror *mirror, struct caller *caller, uint64_t bytes_max)
-{
-    const struct apm2_selection all = {
-        .size = sizeof(all), .prefix = caller_prefix(caller), .bytes_max = bytes_max};
-    struct apm2_call *call;
-
-    if (bytes_max > mirror->bytes_max)
-        mirror->retry_ms = 0;
-    mirror->bytes_max = bytes_max;
-    mirror->follower.caller = caller;
+    mirror->is_refused = false;
     mirror->follower.wake = on_news;
     mirror->follower.state = mirror;
-    if (mirror->is_ready || mirror->fill.call != NULL || bytes_max == 0 ||
-        clock_mono_ms() < mirror->retry_ms ||
-        !apm2_call_list(caller_session(caller), &all, &call, NULL))
-        return;
-    pending_start(&mirror->fill, call, on_listed, mirror);
-    mirror->patient_until_ms = clock_mono_ms() + PATIENCE_MS;
-    timer_start(&mirror->tidy, caller, PATIENCE_MS, on_tidy, mirror);
+    etcd_load_start(&mirror->load, &mirror->follower);
+}
+
+void etcd_mirror_use(struct etcd_mirror *mirror)
+{
+    load_after(mirror, mirror->is_refused ? RETRY_MS : mirror->pause_ms);
+}
+
+static void on_loaded(struct etcd_mirror *mirror)
+{
+    const struct etcd_store *store = &mirror->follower.store;
+
+    LOG_INFO("mirror_loaded", F_STR("caller", caller_name(mirror->follower.caller)),
+             F_U64("keys", store->index.n_live), F_U64("bytes", store->n_bytes));
+    mirror->is_ready = true;
+    mirror->is_outgrown = false;
+    etcd_past_start(&mirror->past, &mirror->follower);
+    tell_listeners(mirror);
+}
+
+static void take_news(struct etcd_mirror *mirror)
+{
+    enum etcd_pump result = ETCD_PUMP_DRAINED;
+    struct apm2_error_detail why;
+
+    if (mirror->is_ready)
+        result = etcd_follower_pump(&mirror->follower, &why);
+    else if (mirror->load.follower != NULL)
+        result = etcd_load_step(&mirror->load, &why);
+    mirror->has_news = result == ETCD_PUMP_MORE || result == ETCD_PUMP_ARRIVED;
+    if (result == ETCD_PUMP_FAILED)
+        drop_for(mirror, &why);
+    mirror->has_grown(mirror->state);
+    if (result == ETCD_PUMP_ARRIVED && mirror->follower.watch != NULL)
+        on_loaded(mirror);
 }
 
 void etcd_mirror_close(struct etcd_mirror *mirror)
 {
-    etcd_follower_stop(&mirror->follower);
-    etcd_follower_stop(&mirror->replay);
-    pending_cancel(&mirror->fill);
+    empty(mirror);
+    list_remove(&mirror->link);
     pending_cancel(&mirror->probe);
     timer_cancel(&mirror->turn);
     timer_cancel(&mirror->hurry);
-    timer_cancel(&mirror->tidy);
     timer_cancel(&mirror->gather);
+}
+
+/* ---- memory ---- */
+
+void etcd_mirror_pin(struct etcd_mirror *mirror, struct etcd_pin *pin)
+{
+    pin->revision = mirror->follower.revision;
+    list_append(&mirror->pins, &pin->link);
+}
+
+static size_t history_bytes(const struct etcd_mirror *mirror)
+{
+    return mirror->follower.store.n_bytes - mirror->follower.store.n_present_bytes;
+}
+
+static bool can_trim_log(const struct etcd_mirror *mirror)
+{
+    const struct etcd_store *store = &mirror->follower.store;
+
+    if (!mirror->is_ready || store->log_first == store->log_end)
+        return false;
+    const struct etcd_version *oldest = store->log[store->log_first];
+    const bool is_pinned =
+        clock_mono_ms() < oldest->seen_ms + FRESH_MS ||
+        (mirror->pins.first != NULL &&
+         oldest->object.revision > OWNER_OF(mirror->pins.first, struct etcd_pin, link)->revision);
+    return oldest->object.revision <= mirror->follower.revision &&
+           (!is_pinned || history_bytes(mirror) > PINNED_BYTES_MAX);
+}
+
+struct etcd_usage etcd_mirror_usage(const struct etcd_mirror *mirror)
+{
+    const struct etcd_store *store = &mirror->follower.store;
+    struct etcd_usage usage = {
+        .n_present_bytes = store->n_present_bytes,
+        .n_history_bytes = history_bytes(mirror) + etcd_past_bytes(&mirror->past),
+        .n_expected_bytes = store->n_present_bytes,
+        .can_trim = mirror->past.phase != ETCD_PAST_IDLE || can_trim_log(mirror),
+        .is_outgrown = mirror->is_outgrown,
+    };
+
+    if (!mirror->is_ready && store->index.n_live > 0)
+        usage.n_expected_bytes = store->n_present_bytes / store->index.n_live * mirror->load.n_keys;
+    return usage;
+}
+
+void etcd_mirror_trim(struct etcd_mirror *mirror)
+{
+    if (mirror->past.phase != ETCD_PAST_IDLE)
+        etcd_past_shrink(&mirror->past);
+    else
+        etcd_store_trim(&mirror->follower.store);
+}
+
+bool etcd_mirror_evict(struct etcd_mirror *mirror)
+{
+    const uint64_t pause_ms = mirror->follower.store.n_present_bytes / KIB;
+
+    mirror->is_outgrown = true;
+    mirror->n_needed_bytes = etcd_mirror_usage(mirror).n_expected_bytes;
+    if (mirror->is_ready && mirror->pins.first != NULL)
+        return false;
+    drop(mirror, "its keys do not fit; see gateway_mirror_memory",
+         pause_ms < RETRY_OUTGROWN_MIN_MS   ? RETRY_OUTGROWN_MIN_MS
+         : pause_ms < RETRY_OUTGROWN_MAX_MS ? pause_ms
+                                            : RETRY_OUTGROWN_MAX_MS);
+    return true;
+}
+
+void etcd_mirror_readmit(struct etcd_mirror *mirror)
+{
+    if (mirror->is_outgrown)
+        mirror->pause_ms = RETRY_MS;
+    mirror->is_outgrown = false;
+}
+
+/* ---- compaction ---- */
+
+struct etcd_compaction etcd_mirror_read_compaction(const struct etcd_mirror *mirror,
+                                                   const struct apm2_object *object)
+{
+    struct etcd_compaction last = {0, object != NULL ? object->revision : 0};
+
+    for (size_t i = 0; object != NULL && i < object->value_size && last.revision <= last.written_at;
+         i++)
+        last.revision = 10 * last.revision + (uint8_t)(((const char *)object->value)[i] - '0');
+    if (last.revision > last.written_at)
+        last.revision = last.written_at;
+    if (last.revision < mirror->unstored_compaction)
+        last.revision = mirror->unstored_compaction;
+    return last;
+}
+
+struct compaction_name {
+    char text[EVENT_RESOURCE_MAX + sizeof(ETCD_COMPACTED_NAME)];
+};
+
+static struct compaction_name compaction_name(const struct etcd_mirror *mirror)
+{
+    struct compaction_name name;
+
+    (void)snprintf(name.text, sizeof(name.text), "%s" ETCD_COMPACTED_NAME,
+                   caller_prefix(mirror->follower.caller));
+    return name;
 }
 
 struct etcd_compaction etcd_mirror_compaction(const struct etcd_mirror *mirror)
 {
-    char name[EVENT_RESOURCE_MAX + sizeof(ETCD_COMPACTED_NAME)];
-    uint64_t revision = 0;
+    const struct etcd_follower *follower = &mirror->follower;
 
-    (void)snprintf(name, sizeof(name), "%s" ETCD_COMPACTED_NAME,
-                   caller_prefix(mirror->follower.caller));
-    const struct apm2_object *object =
-        etcd_store_get(&mirror->follower.store, name, mirror->follower.revision);
-    if (object == NULL)
-        return (struct etcd_compaction){0, 0};
-    for (size_t i = 0; i < object->value_size && revision <= object->revision; i++)
-        revision = 10 * revision + (uint8_t)(((const char *)object->value)[i] - '0');
-    return (struct etcd_compaction){revision < object->revision ? revision : object->revision,
-                                    object->revision};
+    if (!mirror->is_ready)
+        return (struct etcd_compaction){.revision = mirror->probed_compaction};
+    return etcd_mirror_read_compaction(
+        mirror, etcd_store_get(&follower->store, compaction_name(mirror).text, follower->revision));
 }
 
-/* ---- the history before the fill ---- */
-
-bool etcd_mirror_deepen(struct etcd_mirror *mirror)
+void etcd_mirror_forget_compacted(struct etcd_mirror *mirror)
 {
-    if (mirror->listed_at != 0 && mirror->listed_at == mirror->follower.store.floor) {
-        mirror->listed_at = 0;
-        mirror->replay_until_ms = clock_mono_ms() + REPLAY_MS;
-        mirror->replay = (struct etcd_follower){
-            .caller = mirror->follower.caller, .wake = on_news, .state = mirror};
-        (void)etcd_follower_start(&mirror->replay, 0, NULL);
-        on_news(mirror);
-    }
-    return mirror->replay.watch != NULL && clock_mono_ms() < mirror->replay_until_ms;
-}
+    const struct etcd_store *store = &mirror->follower.store;
+    const uint64_t compacted = etcd_mirror_compaction(mirror).revision;
 
-/* True: there is more to do at once. */
-static bool continue_replay(struct etcd_mirror *mirror)
-{
-    struct etcd_follower *replay = &mirror->replay;
-
-    if (replay->watch == NULL)
-        return false;
-    enum etcd_pump result = etcd_follower_pump(replay, NULL);
-    if (result == ETCD_PUMP_FAILED || clock_mono_ms() >= mirror->replay_until_ms ||
-        replay->store.n_bytes + mirror->follower.store.n_bytes > mirror->bytes_max)
-        etcd_follower_stop(replay);
-    else if (etcd_follower_has(replay, mirror->follower.revision))
-        etcd_follower_move(&mirror->follower, replay);
-    else
-        etcd_follower_hurry(replay, mirror->follower.revision);
-    return result == ETCD_PUMP_MORE;
+    while (can_trim_log(mirror) && store->log[store->log_first]->object.revision < compacted)
+        etcd_mirror_trim(mirror);
 }
 
 /* ---- the validators' revision ---- */
@@ -223,7 +279,7 @@ static void fail_probe(struct etcd_mirror *mirror, const struct apm2_error_detai
     if (is_refused)
         (void)etcd_error_explain(&mirror->refusal, kind, "%s (%s)", why->text, why->error);
     while (mirror->asked.first != NULL) {
-        wait_of(mirror->asked.first)->is_refused = is_refused;
+        wait_of(mirror->asked.first)->error = is_refused ? &mirror->refusal : NULL;
         list_append(is_refused ? &mirror->due : &mirror->unasked, mirror->asked.first);
     }
     turn_in(mirror, PROBE_PAUSE_MS);
@@ -238,9 +294,14 @@ static void on_probed(void *state, struct apm2_call *call)
         fail_probe(mirror, &why);
         return;
     }
-    uint64_t revision = apm2_call_objects(call)->revision;
-    if (revision < mirror->probed_at)
+    const struct apm2_objects *found = apm2_call_objects(call);
+    const uint64_t revision = found->revision;
+    if (revision < mirror->probed_at) {
+        mirror->unstored_compaction = 0;
         drop(mirror, "the cluster has gone back to an earlier revision", 0);
+    }
+    mirror->probed_compaction =
+        etcd_mirror_read_compaction(mirror, found->n > 0 ? found->list[0] : NULL).revision;
     uint32_t n_answered = 0;
     for (; mirror->asked.first != NULL; n_answered++) {
         wait_of(mirror->asked.first)->revision = revision;
@@ -253,10 +314,6 @@ static void on_probed(void *state, struct apm2_call *call)
 
 static void probe(struct etcd_mirror *mirror)
 {
-    const struct apm2_selection nothing = {.size = sizeof(nothing),
-                                           .name = ETCD_NO_NAME,
-                                           .omits_values = true,
-                                           .timeout_ms = PROBE_TIMEOUT_MS};
     struct apm2_error_detail why;
     struct apm2_call *call;
 
@@ -272,7 +329,10 @@ static void probe(struct etcd_mirror *mirror)
     while (mirror->unasked.first != NULL)
         list_append(&mirror->asked, mirror->unasked.first);
     mirror->probed_at = mirror->is_ready ? mirror->follower.revision : 0;
-    if (apm2_call_list(caller_session(mirror->follower.caller), &nothing, &call, &why))
+    const struct compaction_name name = compaction_name(mirror);
+    const struct apm2_selection floor = {
+        .size = sizeof(floor), .name = name.text, .timeout_ms = PROBE_TIMEOUT_MS};
+    if (apm2_call_list(caller_session(mirror->follower.caller), &floor, &call, &why))
         pending_start(&mirror->probe, call, on_probed, mirror);
     else
         fail_probe(mirror, &why);
@@ -301,7 +361,7 @@ void etcd_mirror_await(struct etcd_mirror *mirror, struct etcd_wait *wait, uint6
                        uint64_t timeout_ms)
 {
     wait->revision = revision;
-    wait->is_refused = false;
+    wait->error = NULL;
     list_append(&mirror->behind, &wait->link);
     timer_start(&wait->deadline, mirror->follower.caller, timeout_ms, on_deadline, wait);
     turn_in(mirror, 0);
@@ -330,8 +390,6 @@ static void release_caught_up(struct etcd_mirror *mirror)
 {
     uint64_t lacking = UINT64_MAX;
 
-    if (!mirror->is_ready && clock_mono_ms() < mirror->patient_until_ms)
-        return;
     for (struct list_link *link = mirror->behind.first, *next; link != NULL; link = next) {
         uint64_t revision = wait_of(link)->revision;
         next = link->next;
@@ -352,34 +410,22 @@ static void release_caught_up(struct etcd_mirror *mirror)
     mirror->has_waited = false;
 }
 
-static void take_news(struct etcd_mirror *mirror)
-{
-    struct apm2_error_detail why;
-    bool is_replaying = continue_replay(mirror);
-    enum etcd_pump result = etcd_follower_pump(&mirror->follower, &why);
-
-    mirror->has_news = is_replaying || result == ETCD_PUMP_MORE;
-    if (result == ETCD_PUMP_FAILED)
-        drop(mirror, why.text, strcmp(why.error, "HISTORY_CUT") == 0 ? 0 : RETRY_MS);
-    else
-        trim(mirror);
-}
-
 /* A wait that ends may start others, or cancel them. */
 static void turn(void *state)
 {
     struct etcd_mirror *mirror = state;
 
-    if (mirror->is_ready && mirror->has_news)
+    if (mirror->has_news)
         take_news(mirror);
     release_caught_up(mirror);
-    if (mirror->told_revision != mirror->follower.revision)
+    if ((mirror->is_ready && mirror->told_revision != mirror->follower.revision) ||
+        mirror->was_loading != etcd_mirror_is_loading(mirror))
         tell_listeners(mirror);
     for (uint64_t until_us = clock_mono_us() + SLICE_US;
          mirror->due.first != NULL && clock_mono_us() < until_us;) {
         struct etcd_wait *wait = wait_of(mirror->due.first);
-        if (mirror->is_ready &&
-            !etcd_follower_has(&mirror->follower, wait->revision)) { /* a fill has ended since */
+        if (mirror->is_ready && wait->error == NULL &&
+            !etcd_follower_has(&mirror->follower, wait->revision)) { /* a load has ended since */
             list_append(&mirror->behind, &wait->link);
             turn_in(mirror, 0);
             continue;
@@ -387,9 +433,51 @@ static void turn(void *state)
         etcd_wait_cancel(wait);
         if (mirror->is_ready)
             wait->revision = mirror->follower.revision;
-        wait->done(wait->state, wait->is_refused ? &mirror->refusal : NULL);
+        wait->done(wait->state, wait->error);
     }
     probe(mirror);
-    if (mirror->due.first != NULL || (mirror->is_ready && mirror->has_news))
+    if (mirror->due.first != NULL || mirror->has_news)
+        turn_in(mirror, 0);
+}
+
+/* ---- outages, and the passing of time ---- */
+
+bool etcd_mirror_lacks_leader(const struct etcd_mirror *mirror)
+{
+    return caller_lacks_quorum(mirror->follower.caller) &&
+           (!mirror->is_ready || apm2_watch_silence_ms(mirror->follower.watch) >= SILENCE_MS);
+}
+
+static void end_waits_for_leader(struct etcd_mirror *mirror, struct list *waits)
+{
+    static const struct etcd_error no_leader = {.kind = ETCD_NO_LEADER};
+
+    for (struct list_link *link = waits->first, *next; link != NULL; link = next) {
+        next = link->next;
+        if (!wait_of(link)->needs_leader)
+            continue;
+        wait_of(link)->error = &no_leader;
+        list_append(&mirror->due, link);
+        turn_in(mirror, 0);
+    }
+}
+
+void etcd_mirror_tend(struct etcd_mirror *mirror)
+{
+    const struct etcd_store *store = &mirror->follower.store;
+    const uint64_t now_ms = clock_mono_ms();
+
+    if (mirror->bytes_max == 0 && mirror->pins.first == NULL &&
+        (mirror->is_ready || mirror->load.follower != NULL))
+        drop(mirror, "gateway_mirror_memory is 0", 0);
+    load_after(mirror, mirror->pause_ms);
+    while (history_bytes(mirror) > SMALL_HISTORY_BYTES && can_trim_log(mirror) &&
+           now_ms > store->log[store->log_first]->seen_ms + HISTORY_MS)
+        etcd_mirror_trim(mirror);
+    if (etcd_mirror_lacks_leader(mirror)) {
+        end_waits_for_leader(mirror, &mirror->asked);
+        end_waits_for_leader(mirror, &mirror->unasked);
+    }
+    if (mirror->was_loading != etcd_mirror_is_loading(mirror))
         turn_in(mirror, 0);
 }

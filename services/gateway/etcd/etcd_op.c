@@ -50,6 +50,17 @@ bool etcd_op_has_duplicate(const struct etcd_op *op)
     return has_duplicate(&op->txn.success) || has_duplicate(&op->txn.failure);
 }
 
+bool etcd_op_is_serializable(const struct etcd_op *op)
+{
+    const struct etcd_branch branches[] = {op->txn.success, op->txn.failure};
+
+    for (size_t b = 0; b < N_ELEMENTS(branches); b++)
+        for (size_t i = 0; i < branches[b].n; i++)
+            if (!branches[b].ops[i].get.is_serializable)
+                return false;
+    return op->get.is_serializable || branches[0].n + branches[1].n > 0;
+}
+
 int etcd_value_cmp(struct span a, struct span b)
 {
     size_t common = a.size < b.size ? a.size : b.size;

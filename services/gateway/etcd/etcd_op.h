@@ -30,7 +30,7 @@ struct etcd_get {
     int64_t min_mod, max_mod, min_create, max_create;
     enum etcd_order order;
     enum etcd_sort sort;
-    bool is_keys_only, is_count_only;
+    bool is_keys_only, is_count_only, is_serializable;
 };
 
 struct etcd_put {
@@ -71,6 +71,9 @@ struct etcd_op {
 /* Whether etcd refuses the request because one run of it could put a key twice, or put and delete
  * it. etcd overlooks open-ended deletes, and deletes in a later sibling of a nested transaction. */
 bool etcd_op_has_duplicate(const struct etcd_op *op);
+
+/* As in etcd, a transaction is serializable if all its operations are serializable ranges. */
+bool etcd_op_is_serializable(const struct etcd_op *op);
 
 /* `object` is NULL if the key does not exist. */
 bool etcd_compare_holds(const struct etcd_compare *compare, const struct apm2_object *object,

@@ -35,10 +35,10 @@ static unsigned choice_of(struct etcd_parser *parser, const char *name, unsigned
     return 0;
 }
 
-/* "serializable" allows a stale answer, and gets a current one. */
 static void parse_get(struct etcd_parser *parser, const Etcd__RangeRequest *asked,
                       struct etcd_op *op)
 {
+    parser->names_revision |= asked->revision > 0;
     op->kind = ETCD_OP_GET;
     op->range = etcd_parse_range(parser, etcd_span(asked->key), etcd_span(asked->range_end));
     op->get = (struct etcd_get){
@@ -52,6 +52,7 @@ static void parse_get(struct etcd_parser *parser, const Etcd__RangeRequest *aske
         .sort = choice_of(parser, "sort_target", asked->sort_target, ETCD_BY_VALUE),
         .is_keys_only = asked->keys_only,
         .is_count_only = asked->count_only,
+        .is_serializable = asked->serializable,
     };
 }
 

@@ -18,7 +18,8 @@
 struct etcd_parser {
     struct etcd_arena *arena;
     const char *prefix;
-    size_t n_items; /* so far */
+    size_t n_items;      /* so far */
+    bool names_revision; /* a range does */
 };
 
 /* The message is one of the four requests. NULL: there is an error. */

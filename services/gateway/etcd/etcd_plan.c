@@ -34,8 +34,11 @@ const struct apm2_object *etcd_read_find(const struct etcd_read *read, const cha
 
 bool etcd_get_reads_few(const struct etcd_get *get)
 {
-    return get->limit > 0 && get->order == ETCD_ORDER_NONE && get->min_mod == 0 &&
-           get->max_mod == 0 && get->min_create == 0 && get->max_create == 0;
+    const bool keeps_order =
+        get->order == ETCD_ORDER_NONE || (get->order == ETCD_ASCEND && get->sort == ETCD_BY_KEY);
+
+    return get->limit > 0 && keeps_order && get->min_mod == 0 && get->max_mod == 0 &&
+           get->min_create == 0 && get->max_create == 0;
 }
 
 /* NULL: it is not done yet. One key is always read whole, so that all its users share the read. */
@@ -161,7 +164,7 @@ static void plan_get(struct walk *walk, struct etcd_op *op)
              walk->beyond.kind == ETCD_OK)
         (void)etcd_error_explain(&walk->beyond, ETCD_UNIMPLEMENTED,
                                  "old revisions cannot be read, because the gateway has no mirror "
-                                 "of this caller (see its log); the present one is %" PRIu64
+                                 "of this caller (see its status); the present one is %" PRIu64
                                  ", so leave out \"revision\"",
                                  read->revision);
 }
@@ -210,23 +213,30 @@ static void plan_range_delete(struct walk *walk, const struct etcd_op *op)
     if (weight > OBJECT_RANGE_MAX)
         exceed(walk, "one request can delete at most", OBJECT_RANGE_MAX,
                "keys; delete a larger range in parts");
-    if (has_effect)
-        append_change(walk, &(struct apm2_change){.name = op->range.from, .is_delete = true},
-                      &op->range);
+    if (!has_effect)
+        return;
+    append_change(walk, &(struct apm2_change){.name = op->range.from, .is_delete = true},
+                  &op->range);
+    walk->plan->weights[walk->plan->n_changes - 1] = (uint32_t)weight;
 }
 
 static void plan_delete(struct walk *walk, struct etcd_op *op)
 {
     const struct etcd_plan *plan = walk->plan;
-    bool is_whole = plan->is_for_validators && op->range.kind == ETCD_RANGE_MANY;
+    const bool may_be_whole = op->range.kind == ETCD_RANGE_MANY &&
+                              (plan->is_for_validators || (!plan->has_mirror && !plan->is_small));
     const struct etcd_read wish = {.range = &op->range,
-                                   .limit = is_whole ? OBJECT_RANGE_MAX : changes_max(plan),
+                                   .limit = may_be_whole ? OBJECT_RANGE_MAX : changes_max(plan),
                                    .is_decisive = true,
                                    .omits_values = !op->wants_previous};
     const struct etcd_read *read = op->taken.read = need(walk, wish);
 
     if (read == NULL)
         return;
+    /* Single deletes keep the order of the changes, if they leave room for all other operations. */
+    const bool is_whole =
+        may_be_whole && (plan->is_for_validators ||
+                         plan->n_changes + read->count + plan->reads_max > changes_max(plan));
     if (!is_whole && read->count > changes_max(walk->plan))
         exceed_changes(walk);
     for (uint32_t i = 0; i < op->taken.n_before; i++)
@@ -367,7 +377,10 @@ enum etcd_verdict etcd_plan_make(struct etcd_plan *plan, struct etcd_op *request
                                  changes_max(plan), expected_max(plan));
     if (walk.beyond.kind != ETCD_OK) {
         plan->error = walk.beyond;
-        return ETCD_PLAN_REFUSE;
+        plan->n_changes = 0;
+        /* Reads of different revisions may have led into a branch that no true state takes. */
+        return find_common_revision(plan) || !etcd_plan_can_expect(plan) ? ETCD_PLAN_REFUSE
+                                                                         : ETCD_PLAN_TORN;
     }
     if (plan->n_changes > 0)
         return ETCD_PLAN_WRITE;

@@ -53,6 +53,7 @@ struct etcd_plan {
 
     struct apm2_change changes[OBJECT_WRITES_MAX];
     const struct etcd_range *ranges[OBJECT_WRITES_MAX]; /* by change; NULL: it is of one name */
+    uint32_t weights[OBJECT_WRITES_MAX];                /* of the names in those ranges */
     uint32_t n_changes;
     uint64_t revision;
     /* For ETCD_PLAN_REFUSE. For ETCD_PLAN_TORN it is the answer if the reads hold, or ETCD_OK. */

@@ -48,14 +48,17 @@ void etcd_reads_forget(struct etcd_reads *reads)
 
 size_t etcd_reads_rows_max(const struct etcd_mirror *mirror)
 {
-    return ROWS_MIN + 2 * mirror->follower.store.n_keys;
+    return ROWS_MIN + 2 * mirror->follower.store.index.n_keys;
+}
+
+static bool is_full(const struct etcd_read *read)
+{
+    return read->only_counts || (read->limit != 0 && read->n == read->limit);
 }
 
 static void add_object(struct etcd_read *read, const struct apm2_object *object)
 {
     read->count++;
-    if (read->only_counts || (read->limit != 0 && read->n == read->limit))
-        return;
     if ((read->n & (read->n + 1)) == 0) /* the room doubles */
         read->objects =
             mem_resize((void *)read->objects, (2 * read->n + 1) * sizeof(struct apm2_object *));
@@ -74,11 +77,13 @@ static void read_store(const struct etcd_store *store, struct etcd_read *read, u
     read->revision = revision;
     if (object != NULL)
         add_object(read, object);
-    if (range->kind != ETCD_RANGE_MANY)
+    if (range->kind != ETCD_RANGE_MANY || at < store->floor)
         return;
     struct etcd_store_walk walk = etcd_store_walk(store, range->from, range->to, at);
-    while ((object = etcd_store_next(&walk)) != NULL)
+    while (!is_full(read) && (object = etcd_store_next(&walk)) != NULL)
         add_object(read, object);
+    if (is_full(read))
+        read->count = etcd_store_count(store, range->from, range->to, at);
 }
 
 enum etcd_verdict etcd_reads_plan(struct etcd_reads *reads, struct etcd_op *request,
@@ -152,9 +157,9 @@ static void become_large(void *state)
     request->memory->n_large += reads->is_large;
     if (reads->is_large)
         etcd_reads_fetch(reads);
-    else if (etcd_request_is_late(request))
-        exchange_refuse(request->exchange, REFUSAL_TOO_MANY,
-                        "this caller has too many large reads under way; send fewer at once");
+    else if (!etcd_request_stay_in_line(request))
+        exchange_refuse(request->exchange, REFUSAL_UNAVAILABLE,
+                        "too few validators answer the requests before this one");
     else
         timer_start(&reads->pause, request->caller, TURN_PAUSE_MS, become_large, reads);
 }

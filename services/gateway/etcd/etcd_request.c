@@ -7,7 +7,7 @@
 #include "common/pure/base/hash.h"
 #include "services/libapm2/apm2_command.h"
 #include "services/gateway/etcd/etcd_json.h"
-#include "common/platform/conf/conf.h"
+#include "services/gateway/etcd/etcd_rights.h"
 
 #define CONTENT_TYPE "application/json"
 /* A write may still be ordered for so long after its request has timed out. That allows for a
@@ -15,8 +15,11 @@
 #define LATE_WRITE_MS 2000u
 /* Of names and values. More would not fit into an answer as base64. */
 #define LIST_BYTES_MAX (EXCHANGE_ANSWER_BYTES_MAX / 4 * 3)
+#define LEADER_CHECK_MS 1000u
 #define JSON_MESSAGES_MAX 128u
-#define GRPC_ANSWER_BYTES_MAX (1024u * 1024u * 1024u)
+/* An answer may hold the whole mirror, and a transaction may repeat some of it. */
+#define GRPC_ANSWER_SLACK_BYTES (272u * 1024u * 1024u)
+#define GRPC_ANSWER_BYTES_MAX (1536u * 1024u * 1024u)
 
 static uint64_t number_of(const uint8_t *bytes)
 {
@@ -53,12 +56,12 @@ void etcd_request_begin(struct etcd_request *request, struct exchange *exchange)
     request->header.member_id = etcd_member_id(exchange_base_url(exchange));
     request->header.raft_term = ETCD_RAFT_TERM;
     if (caller != NULL && caller_session(caller) != NULL)
-        etcd_mirror_use(&request->memory->mirror, caller,
-                        conf_bytes(exchange_conf(exchange), SETTING_gateway_mirror_memory));
+        etcd_mirror_use(&request->memory->mirror);
 }
 
 void etcd_request_release(struct etcd_request *request)
 {
+    timer_cancel(&request->leader_check);
     etcd_arena_release(&request->arena);
     buf_release(&request->text);
 }
@@ -68,6 +71,13 @@ bool etcd_request_is_valid(struct etcd_request *request)
     if (!etcd_arena_is_good(&request->arena))
         etcd_request_fail(request, &request->arena.error);
     return etcd_arena_is_good(&request->arena);
+}
+
+bool etcd_request_may(const struct etcd_request *request, const struct etcd_range *range,
+                      bool is_write)
+{
+    return etcd_rights_cover(caller_key_rights(request->caller), request->parser.prefix, range,
+                             is_write);
 }
 
 /* The library adds the same to the timeout of each call. */
@@ -96,6 +106,30 @@ uint64_t etcd_request_wait_ms(const struct etcd_request *request)
 void etcd_request_extend(struct etcd_request *request)
 {
     request->deadline_ms = clock_mono_ms() + exchange_timeout_ms(request->exchange);
+}
+
+bool etcd_request_stay_in_line(struct etcd_request *request)
+{
+    if (!etcd_lacks_leader(request->exchange))
+        etcd_request_extend(request);
+    return !etcd_request_is_late(request);
+}
+
+/* ---- outages ---- */
+
+bool etcd_demands_leader(const struct exchange *exchange)
+{
+    const char *demand = exchange_header(exchange, "Grpc-Metadata-Hasleader");
+
+    return demand != NULL && strcmp(demand, "true") == 0;
+}
+
+bool etcd_lacks_leader(const struct exchange *exchange)
+{
+    struct caller *caller = exchange_caller(exchange);
+
+    return caller != NULL ? etcd_mirror_lacks_leader(&etcd_memory_of(caller)->mirror)
+                          : exchange_lacks_quorum(exchange);
 }
 
 /* ---- reading ---- */
@@ -140,9 +174,22 @@ void *etcd_request_read(struct etcd_request *request, const ProtobufCMessageDesc
     return accept_read(request) ? message : NULL;
 }
 
+static void check_leader(void *state)
+{
+    struct etcd_request *request = state;
+
+    if (etcd_lacks_leader(request->exchange))
+        etcd_request_refuse(request, ETCD_NO_LEADER);
+    else
+        timer_start(&request->leader_check, request->caller, LEADER_CHECK_MS, check_leader,
+                    request);
+}
+
 bool etcd_request_listen(struct etcd_request *request, const ProtobufCMessageDescriptor *type,
                          void (*on_input)(void *state), void (*on_room)(void *state))
 {
+    if (etcd_demands_leader(request->exchange))
+        check_leader(request);
     request->is_streaming = exchange_is_grpc(request->exchange);
     if (request->is_streaming)
         return exchange_begin_stream(
@@ -178,7 +225,7 @@ bool etcd_request_has_read_all(const struct etcd_request *request)
 
 size_t etcd_request_answer_max(const struct etcd_request *request)
 {
-    uint64_t n = request->memory->mirror.bytes_max + EXCHANGE_ANSWER_BYTES_MAX;
+    uint64_t n = request->memory->mirror.follower.store.n_bytes + GRPC_ANSWER_SLACK_BYTES;
 
     if (!exchange_is_grpc(request->exchange))
         return LIST_BYTES_MAX;
@@ -222,24 +269,31 @@ bool etcd_request_begin_stream(struct etcd_request *request, void (*on_room)(voi
     return request->is_streaming;
 }
 
-void etcd_request_send(struct etcd_request *request, void *response, uint64_t revision)
+bool etcd_request_try_send(struct etcd_request *request, void *response, uint64_t revision)
 {
     struct buf *text = &request->text;
 
     if (exchange_is_grpc(request->exchange)) {
         write_response(request, response, revision);
-        return;
+        return true;
     }
     buf_text(text, "{\"result\":");
     write_response(request, response, revision);
     buf_text(text, "}\n");
     if (!request->is_streaming)
-        return;
-    if (text->overflow)
-        etcd_request_refuse(request, ETCD_ANSWER_TOO_LARGE);
-    (void)exchange_send(request->exchange, buf_span(text));
+        return true;
+    const bool fits = !text->overflow;
+    if (fits)
+        (void)exchange_send(request->exchange, buf_span(text));
     buf_release(text); /* an idle stream keeps no buffer */
     buf_init(text, EXCHANGE_ANSWER_BYTES_MAX);
+    return fits;
+}
+
+void etcd_request_send(struct etcd_request *request, void *response, uint64_t revision)
+{
+    if (!etcd_request_try_send(request, response, revision))
+        etcd_request_refuse(request, ETCD_ANSWER_TOO_LARGE);
 }
 
 void etcd_request_end_stream(struct etcd_request *request)

@@ -22,7 +22,8 @@ struct etcd_request {
     struct etcd_parser parser;
     Etcd__ResponseHeader header;
     uint64_t deadline_ms; /* by clock_mono_ms */
-    bool has_written;     /* no error may say that nothing has changed */
+    struct timer leader_check;
+    bool has_written; /* no error may say that nothing has changed */
     /* Only for JSON. */
     void **messages;
     size_t n_messages, n_taken;
@@ -35,6 +36,10 @@ void etcd_request_release(struct etcd_request *request);
 /* False: the arena has an error. */
 bool etcd_request_is_valid(struct etcd_request *request);
 
+/* By the caller's rights by key. It does not answer. */
+bool etcd_request_may(const struct etcd_request *request, const struct etcd_range *range,
+                      bool is_write);
+
 /* ---- time ---- */
 
 bool etcd_request_is_late(const struct etcd_request *request);
@@ -44,6 +49,16 @@ uint64_t etcd_request_left_ms(const struct etcd_request *request);
 uint64_t etcd_request_wait_ms(const struct etcd_request *request);
 /* For a request that waits without limit: the next calls get the whole timeout again. */
 void etcd_request_extend(struct etcd_request *request);
+
+/* For a request that waits for others of its caller: that time does not count while the validators
+ * answer. False: they do not, and its time is up. */
+bool etcd_request_stay_in_line(struct etcd_request *request);
+
+/* ---- outages ---- */
+
+/* The client would rather fail, and go elsewhere, than wait for the end of an outage. */
+bool etcd_demands_leader(const struct exchange *exchange);
+bool etcd_lacks_leader(const struct exchange *exchange);
 
 /* ---- one message and one answer ---- */
 
@@ -58,7 +73,7 @@ uint64_t etcd_member_id(const char *url);
 /* ---- streams ---- */
 
 /* Prepares etcd_request_next. JSON has all its messages in the body, so `on_input` only runs for
- * gRPC, whose stream begins here. */
+ * gRPC, whose stream begins here. A stream that demands a leader ends when there is none. */
 bool etcd_request_listen(struct etcd_request *request, const ProtobufCMessageDescriptor *type,
                          void (*on_input)(void *state), void (*on_room)(void *state));
 /* NULL also if none waits. The message may live in `arena`. */
@@ -68,6 +83,8 @@ bool etcd_request_has_read_all(const struct etcd_request *request);
 /* Unless it has begun. Until then, JSON collects what is sent, so that a failure has a status. */
 bool etcd_request_begin_stream(struct etcd_request *request, void (*on_room)(void *state));
 void etcd_request_send(struct etcd_request *request, void *response, uint64_t revision);
+/* False: it is too large for one message of JSON. Nothing was sent, and the stream goes on. */
+bool etcd_request_try_send(struct etcd_request *request, void *response, uint64_t revision);
 void etcd_request_end_stream(struct etcd_request *request);
 
 /* ---- errors: a stream ends with them ---- */

@@ -1,12 +1,7 @@
 /*
  * etcd_run - carries out one range, put, delete or transaction.
  *
- * A request that changes nothing is answered from the mirror, after a sync. Any other goes to the
- * validators whole, so it never has to be repeated because a key is busy. Its answer then follows
- * from the mirror at the revision before the write.
- *
- * Without a mirror, and for what edits cannot express, the gateway evaluates the request itself. It
- * writes on the condition that what it has read is still so, and otherwise starts again.
+ * etcd_choice.h decides each step. A conditional write whose condition fails starts again.
  */
 #ifndef APM2_ETCD_RUN_H
 #define APM2_ETCD_RUN_H
@@ -35,12 +30,16 @@ struct etcd_run {
     struct etcd_reads reads;
     struct etcd_wait wait;
     struct pending write;
+    size_t n_write_bytes;
+    struct etcd_pin pin;
     struct timer pause;
     uint64_t written; /* the revision of its write; 0: none yet */
     uint64_t synced;  /* the revision of its last sync, plus 1; 0: none yet */
     uint32_t n_retries;
     struct etcd_large_write large_write;
     bool is_write_denied, has_clashed, has_outgrown;
+    bool is_fetching;  /* this attempt does without a mirror */
+    bool needs_mirror; /* it was refused without one */
 };
 
 /* `message` is as for etcd_parse. Its values have to outlive the run. `done` may run at once. */

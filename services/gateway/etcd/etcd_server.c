@@ -1,9 +1,12 @@
 /* What the gateway says of itself as if it were an etcd server, and signing in. */
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "services/gateway/etcd/etcd_handlers.h"
 #include "services/gateway/etcd/etcd_request.h"
 
 /* The version whose behaviour is followed. Clients choose their calls by it. */
-#define ETCD_VERSION_TEXT "3.5.13"
+#define ETCD_VERSION_TEXT "3.5.26"
 #define ETCD_CLUSTER_VERSION_TEXT "3.5.0"
 
 struct job {
@@ -32,14 +35,6 @@ void etcd_server_version(struct exchange *exchange)
     exchange_answer(exchange, 200,
                     json_pack("{s:s, s:s}", "etcdserver", ETCD_VERSION_TEXT, "etcdcluster",
                               ETCD_CLUSTER_VERSION_TEXT));
-}
-
-void etcd_server_health(struct exchange *exchange)
-{
-    bool is_ready = exchange_is_ready(exchange);
-
-    exchange_answer(exchange, is_ready ? 200 : 503,
-                    json_pack("{s:s}", "health", is_ready ? "true" : "false"));
 }
 
 /* NULL: there are no more. */
@@ -86,53 +81,97 @@ static const char *leader_url(const struct exchange *exchange)
     return lowest;
 }
 
+/* It begins as etcd's does. */
+static char *alarm_text(struct etcd_request *request)
+{
+    char text[256];
+
+    (void)snprintf(text, sizeof(text), "memberID:%" PRIu64 " alarm:NOSPACE (%s)",
+                   request->header.member_id,
+                   request->memory->mirror.is_outgrown
+                       ? "the keys do not fit the gateway's mirror; see gateway_mirror_memory"
+                       : "delete keys, or raise the caller's quota (apm2 gateway renew "
+                         "--leases-max) or the room (apm2 governance set-parameter room=SIZE)");
+    return etcd_arena_text(&request->arena, text);
+}
+
 static void on_revision(void *state, const struct etcd_error *error)
 {
     Etcd__StatusResponse response = ETCD__STATUS_RESPONSE__INIT;
-    char version[] = ETCD_VERSION_TEXT;
+    char version[] = ETCD_VERSION_TEXT, *errors[2];
     struct job *job = state;
+    struct etcd_request *request = &job->request;
+    const struct etcd_mirror *mirror = &request->memory->mirror;
 
+    if (error != NULL && error->kind != ETCD_NO_LEADER) {
+        etcd_request_fail(request, error);
+        return;
+    }
+    const uint64_t known = mirror->is_ready ? mirror->follower.revision : request->memory->revision;
     response.version = version;
     /* etcdctl divides by the size. */
     response.dbsize = response.dbsizeinuse =
-        (int64_t)(sizeof(struct etcd_store) + job->request.memory->mirror.follower.store.n_bytes);
-    response.leader = etcd_member_id(leader_url(job->request.exchange));
-    response.raftindex = response.raftappliedindex = job->sync.revision;
+        (int64_t)(sizeof(struct etcd_store) +
+                  (mirror->is_outgrown ? mirror->n_needed_bytes : mirror->follower.store.n_bytes));
+    response.raftindex = response.raftappliedindex = error == NULL ? job->sync.revision : known;
     response.raftterm = ETCD_RAFT_TERM;
-    if (error != NULL)
-        etcd_request_fail(&job->request, error);
+    response.errors = errors;
+    if (error == NULL)
+        response.leader = etcd_member_id(leader_url(request->exchange));
     else
-        etcd_request_answer(&job->request, &response, job->sync.revision);
+        errors[response.n_errors++] =
+            etcd_arena_text(&request->arena, etcd_error_row(error->kind)->text);
+    if (etcd_memory_has_alarm(request->memory))
+        errors[response.n_errors++] = alarm_text(request);
+    etcd_request_answer(request, &response, response.raftindex);
 }
 
 void etcd_server_status(struct exchange *exchange)
 {
     struct job *job = begin(exchange);
 
-    job->sync = (struct etcd_wait){.done = on_revision, .state = job};
-    etcd_mirror_sync(&job->request.memory->mirror, &job->sync, etcd_request_wait_ms(&job->request));
+    job->sync = (struct etcd_wait){.done = on_revision, .state = job, .needs_leader = true};
+    if (etcd_lacks_leader(exchange))
+        on_revision(job, &(struct etcd_error){.kind = ETCD_NO_LEADER});
+    else
+        etcd_mirror_sync(&job->request.memory->mirror, &job->sync,
+                         etcd_request_wait_ms(&job->request));
 }
 
-/* There is never an alarm, so there is none to list or to disarm. */
+/* A disarmed alarm comes back if its cause is still there. */
 void etcd_server_alarm(struct exchange *exchange)
 {
     static const struct etcd_error refusal = {ETCD_UNIMPLEMENTED, "raising an alarm"};
-    Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
+    Etcd__AlarmResponse response = ETCD__ALARM_RESPONSE__INIT;
+    Etcd__Alarm alarm = ETCD__ALARM__INIT, *alarms[] = {&alarm};
     struct etcd_request *request = &begin(exchange)->request;
     const Etcd__AlarmRequest *asked = etcd_request_read(request, &etcd__alarm_request__descriptor);
 
-    if (asked != NULL && asked->action == ETCD__ALARM_REQUEST__ACTION__ACTIVATE)
+    if (asked == NULL)
+        return;
+    if (asked->action == ETCD__ALARM_REQUEST__ACTION__ACTIVATE) {
         etcd_request_fail(request, &refusal);
-    else if (asked != NULL)
-        etcd_request_answer(request, &response, request->memory->revision);
+        return;
+    }
+    alarm.memberid = request->header.member_id;
+    alarm.alarm = ETCD__ALARM_TYPE__NOSPACE;
+    response.alarms = alarms;
+    response.n_alarms =
+        etcd_memory_has_alarm(request->memory) && asked->alarm != ETCD__ALARM_TYPE__CORRUPT;
+    if (response.n_alarms > 0 && asked->action == ETCD__ALARM_REQUEST__ACTION__DEACTIVATE) {
+        request->memory->n_refused_bytes = 0;
+        etcd_mirror_readmit(&request->memory->mirror);
+    }
+    etcd_request_answer(request, &response, request->memory->revision);
 }
 
-/* No file holds free pages that this could give back. */
 void etcd_server_defragment(struct exchange *exchange)
 {
     Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
+    struct etcd_request *request = &begin(exchange)->request;
 
-    etcd_request_answer(&begin(exchange)->request, &response, ETCD_NO_REVISION);
+    etcd_mirror_forget_compacted(&request->memory->mirror);
+    etcd_request_answer(request, &response, ETCD_NO_REVISION);
 }
 
 void etcd_server_auth_status(struct exchange *exchange)
@@ -157,7 +196,9 @@ void etcd_server_authenticate(struct exchange *exchange)
     response.token = asked->password;
     if (exchange_sign_in(exchange, asked->name, asked->password) != NULL)
         etcd_request_answer(request, &response, ETCD_NO_REVISION);
+    else if (exchange_is_listener_bound(exchange) &&
+             !exchange_is_meant_for_us(exchange, asked->name, asked->password))
+        etcd_request_refuse(request, ETCD_AUTH_NOT_ENABLED); /* the client goes on without them */
     else
-        etcd_request_refuse(request, exchange_is_listener_bound(exchange) ? ETCD_AUTH_NOT_ENABLED
-                                                                          : ETCD_AUTH_FAILED);
+        etcd_request_refuse(request, ETCD_AUTH_FAILED);
 }

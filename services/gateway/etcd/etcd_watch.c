@@ -4,11 +4,13 @@
  * Once the client can send no more, as over JSON, the stream ends with its last watcher. etcd keeps
  * it open, but Patroni ignores a cancellation, and would then go on believing what it has cached.
  */
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
 #include "services/gateway/etcd/etcd_handlers.h"
 #include "services/gateway/etcd/etcd_watcher.h"
 
@@ -16,8 +18,6 @@
 #define WISHES_MAX 128u
 #define WISH_BYTES 2048u /* counted for each that waits */
 #define PROGRESS_EVERY_MS 5000u
-/* For a client that has asked to be told of a lost quorum. */
-#define SILENCE_MAX_MS 7000u
 
 enum wish_kind { WISH_CREATE, WISH_CANCEL, WISH_PROGRESS, WISH_COMPACTED };
 
@@ -28,19 +28,23 @@ struct wish {
     int64_t id;
     struct etcd_watcher *watcher; /* to be created */
     uint64_t revision;            /* its first, or for WISH_COMPACTED the oldest; 0: by the sync */
-    bool is_backwards;            /* an empty range that is not merely too long to exist */
+    const char *flaw;             /* why it cannot be created; NULL: it can */
 };
 
 struct job {
     struct etcd_request request;
     struct list watchers;
+    void *by_id;         /* the same, as a tree of tsearch */
+    struct list blocked; /* those that wait for room */
     uint32_t n_watchers;
     int64_t next_id;
     struct list unasked, asked; /* wishes */
     struct etcd_wait sync;
     uint64_t n_progress_owed, progress_revision;
-    bool needs_leader, is_ticking;
-    struct timer tick;
+    bool is_ticking;
+    struct timer tick, progress;
+    bool is_progress_due;
+    bool has_progress; /* at the last look, every watcher had reached `progress_revision` */
     struct etcd_wait tick_sync;
 };
 
@@ -61,17 +65,24 @@ static void free_wishes(struct job *job, struct list *wishes)
     *wishes = (struct list){NULL, NULL};
 }
 
+static void free_watcher(struct job *job, struct etcd_watcher *watcher)
+{
+    (void)tdelete(watcher, &job->by_id, etcd_id_order);
+    etcd_watcher_free(watcher);
+}
+
 static void release(void *state)
 {
     struct job *job = state;
 
     while (job->watchers.first != NULL)
-        etcd_watcher_free(watcher_of(job->watchers.first));
+        free_watcher(job, watcher_of(job->watchers.first));
     free_wishes(job, &job->unasked);
     free_wishes(job, &job->asked);
     etcd_wait_cancel(&job->sync);
     etcd_wait_cancel(&job->tick_sync);
     timer_cancel(&job->tick);
+    timer_cancel(&job->progress);
     etcd_request_release(&job->request);
 }
 
@@ -108,9 +119,27 @@ static void tell_progress(struct job *job)
             job->progress_revision = watcher_of(link)->sent_up_to;
     for (struct list_link *link = job->watchers.first; link != NULL; link = link->next)
         has_all &= etcd_feed_reach(&watcher_of(link)->feed, job->progress_revision);
+    job->has_progress = has_all;
     for (; has_all && job->n_progress_owed > 0 && exchange_has_room(job->request.exchange);
          job->n_progress_owed--)
         etcd_request_send(&job->request, &response, job->progress_revision);
+}
+
+static void on_progress_due(void *state)
+{
+    struct job *job = state;
+
+    job->is_progress_due = false;
+    tell_progress(job);
+}
+
+/* It looks at every watcher, so it waits until those that are due have had their turn. */
+static void tell_progress_soon(struct job *job)
+{
+    if (job->n_progress_owed == 0 || job->is_progress_due)
+        return;
+    job->is_progress_due = true;
+    timer_start(&job->progress, job->request.caller, job->n_watchers / 1000, on_progress_due, job);
 }
 
 static void on_tick(void *state)
@@ -119,8 +148,7 @@ static void on_tick(void *state)
 
     etcd_request_extend(&job->request);
     etcd_mirror_sync(&job->request.memory->mirror, &job->tick_sync,
-                     SILENCE_MAX_MS + etcd_request_wait_ms(&job->request) -
-                         etcd_request_left_ms(&job->request));
+                     etcd_request_wait_ms(&job->request));
 }
 
 /* Ticks fall on whole seconds, so that many streams share a sync. */
@@ -136,9 +164,6 @@ static void on_ticked(void *state, const struct etcd_error *error)
     struct job *job = state;
     uint64_t present = job->tick_sync.revision;
 
-    if (error != NULL && job->needs_leader)
-        etcd_request_refuse(&job->request,
-                            error->kind == ETCD_UNAVAILABLE ? ETCD_NO_LEADER : error->kind);
     for (struct list_link *link = job->watchers.first; link != NULL && error == NULL;
          link = link->next) {
         struct etcd_watcher *watcher = watcher_of(link);
@@ -160,10 +185,9 @@ static void read_wishes(void *state);
 
 static struct etcd_watcher *find(const struct job *job, int64_t id)
 {
-    for (struct list_link *link = job->watchers.first; link != NULL; link = link->next)
-        if (watcher_of(link)->id == id)
-            return watcher_of(link);
-    return NULL;
+    void **place = (void **)tfind(&id, &job->by_id, etcd_id_order);
+
+    return place != NULL ? *place : NULL;
 }
 
 /* The stream itself counts as its first watch. */
@@ -171,7 +195,26 @@ static void remove_watcher(struct job *job, struct etcd_watcher *watcher)
 {
     if (--job->n_watchers > 0)
         exchange_uncount_watch(job->request.exchange);
-    etcd_watcher_free(watcher);
+    free_watcher(job, watcher);
+}
+
+/* A failure ends the stream only if it concerns the caller, or if nothing else can use the stream.
+ */
+static void fail_watcher(struct job *job, struct etcd_watcher *watcher,
+                         const struct etcd_error *error)
+{
+    Etcd__WatchResponse response = response_for(watcher->id);
+    struct etcd_error_text reason = etcd_error_text(error);
+
+    if (error->kind == ETCD_DENIED ||
+        (job->n_watchers == 1 && etcd_request_has_read_all(&job->request))) {
+        etcd_request_fail(&job->request, error);
+        return;
+    }
+    response.canceled = true;
+    response.cancel_reason = reason.text;
+    etcd_request_send(&job->request, &response, ETCD_NO_REVISION);
+    remove_watcher(job, watcher);
 }
 
 static void on_news(void *state)
@@ -180,21 +223,24 @@ static void on_news(void *state)
     struct job *job = OWNER_OF(watcher->request, struct job, request);
     UNCLEARED struct etcd_batch batch;
 
-    if (watcher->is_compacted)
+    if (watcher->has_ended)
         return;
     enum etcd_feed_news news = etcd_watcher_send(watcher, &batch);
     if (news == ETCD_FEED_FAILED) {
-        etcd_request_fail(&job->request, &batch.error);
+        fail_watcher(job, watcher, &batch.error);
     } else if (news == ETCD_FEED_COMPACTED) {
-        watcher->is_compacted = true;
+        watcher->has_ended = true;
         etcd_feed_stop(&watcher->feed);
         add_wish(job, (struct wish){.kind = WISH_COMPACTED,
                                     .id = watcher->id,
                                     .revision = batch.oldest_revision});
         read_wishes(job);
-    } else {
-        tell_progress(job);
+    } else if (!exchange_has_room(job->request.exchange)) {
+        etcd_feed_pause(&watcher->feed);
+        if (watcher->in_blocked.list == NULL)
+            list_append(&job->blocked, &watcher->in_blocked);
     }
+    tell_progress_soon(job);
 }
 
 /* The watchers take turns at being first, or a busy one would use up all room. */
@@ -203,10 +249,14 @@ static void on_room(void *state)
     struct job *job = state;
 
     read_wishes(job);
-    tell_progress(job);
-    for (uint32_t n = job->n_watchers; n > 0 && exchange_has_room(job->request.exchange); n--) {
-        list_append(&job->watchers, job->watchers.first);
-        on_news(watcher_of(job->watchers.last));
+    if (job->has_progress)
+        tell_progress(job); /* before a busy watcher takes the room */
+    tell_progress_soon(job);
+    while (job->blocked.first != NULL && exchange_has_room(job->request.exchange)) {
+        struct etcd_watcher *watcher =
+            OWNER_OF(job->blocked.first, struct etcd_watcher, in_blocked);
+        list_remove(&watcher->in_blocked);
+        on_news(watcher);
     }
 }
 
@@ -225,8 +275,10 @@ static void cancel(struct job *job, struct etcd_watcher *watcher, uint64_t oldes
 /* NULL: the watcher may be created, and is counted. */
 static const char *admit(struct job *job, const struct wish *wish)
 {
-    if (wish->is_backwards)
-        return "mvcc: watcher range is empty";
+    if (wish->flaw != NULL)
+        return wish->flaw;
+    if (!etcd_request_may(&job->request, &wish->watcher->feed.range, false))
+        return "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
     if (wish->watcher->id != 0 && find(job, wish->watcher->id) != NULL)
         return "mvcc: duplicate watch ID provided on the WatchStream";
     if (job->n_watchers > 0 && !exchange_count_watch(job->request.exchange))
@@ -255,10 +307,12 @@ static void create(struct job *job, struct wish *wish)
         return;
     wish->watcher = NULL;
     list_append(&job->watchers, &watcher->link);
+    const void *place = tsearch(watcher, &job->by_id, etcd_id_order);
+    MUST(place != NULL);
     job->n_watchers++;
     watcher->feed.wake = on_news;
     etcd_feed_start(&watcher->feed, wish->revision != 0 ? wish->revision - 1 : job->sync.revision);
-    if (!job->is_ticking && (job->needs_leader || watcher->wants_progress))
+    if (!job->is_ticking && watcher->wants_progress)
         await_tick(job);
     if (wish->revision != 0 && wish->revision < compacted)
         cancel(job, watcher, compacted);
@@ -279,7 +333,7 @@ static void fulfil(struct job *job, struct wish *wish)
             cancel(job, watcher, 0);
         break;
     case WISH_COMPACTED:
-        if (watcher != NULL && watcher->is_compacted)
+        if (watcher != NULL && watcher->has_ended)
             cancel(job, watcher, wish->revision != 0 ? wish->revision : job->sync.revision);
         break;
     case WISH_PROGRESS:
@@ -289,16 +343,28 @@ static void fulfil(struct job *job, struct wish *wish)
     }
 }
 
+static void sync_wishes(struct job *job)
+{
+    etcd_request_extend(&job->request);
+    etcd_mirror_sync(&job->request.memory->mirror, &job->sync, etcd_request_wait_ms(&job->request));
+}
+
 static void on_synced(void *state, const struct etcd_error *error)
 {
     struct job *job = state;
 
+    /* The wishes wait for the end of an outage, and the stream's watchers stay. */
+    if (error != NULL && error->kind == ETCD_UNAVAILABLE && job->request.is_streaming) {
+        sync_wishes(job);
+        return;
+    }
     if (error != NULL)
         etcd_request_fail(&job->request, error);
     if (error != NULL || !etcd_request_begin_stream(&job->request, on_room))
         return;
     for (struct list_link *link = job->asked.first; link != NULL; link = link->next)
         fulfil(job, OWNER_OF(link, struct wish, link));
+    job->request.memory->feeds.synced = job->sync.revision;
     free_wishes(job, &job->asked);
     tell_progress(job);
     read_wishes(job);
@@ -306,15 +372,22 @@ static void on_synced(void *state, const struct etcd_error *error)
 
 static void wish_to_create(struct job *job, const Etcd__WatchCreate *asked)
 {
+    static const struct etcd_error negative = {ETCD_MALFORMED,
+                                               "\"start_revision\" must not be negative"};
     const struct span end = etcd_span(asked->range_end);
     struct wish wish = {.kind = WISH_CREATE,
                         .watcher = etcd_watcher_new(&job->request, asked),
                         .revision = (uint64_t)asked->start_revision};
 
-    wish.is_backwards = end.size > 0 && !span_eq(end, span_of("", 1)) &&
-                        etcd_value_cmp(etcd_span(asked->key), end) >= 0;
-    if (wish.watcher != NULL)
-        add_wish(job, wish);
+    if (end.size > 0 && !span_eq(end, span_of("", 1)) &&
+        etcd_value_cmp(etcd_span(asked->key), end) >= 0)
+        wish.flaw = "mvcc: watcher range is empty";
+    if (asked->start_revision < 0)
+        wish.flaw = negative.detail;
+    if (asked->start_revision < 0 &&
+        job->request.n_messages == 1) /* JSON can still give a status */
+        etcd_request_fail(&job->request, &negative);
+    add_wish(job, wish);
 }
 
 /* False: no message waits. An empty one cancels nothing. */
@@ -348,9 +421,8 @@ static void read_wishes(void *state)
             break;
     while (job->unasked.first != NULL)
         list_append(&job->asked, job->unasked.first);
-    etcd_request_extend(request);
     if (job->asked.first != NULL)
-        etcd_mirror_sync(&request->memory->mirror, &job->sync, etcd_request_wait_ms(request));
+        sync_wishes(job);
     else if (job->n_watchers == 0 && etcd_request_has_read_all(request))
         etcd_request_end_stream(request);
 }
@@ -358,10 +430,8 @@ static void read_wishes(void *state)
 void etcd_watch(struct exchange *exchange)
 {
     struct job *job = exchange_keep(exchange, sizeof(*job), release);
-    const char *needs_leader = exchange_header(exchange, "Grpc-Metadata-Hasleader");
 
     etcd_request_begin(&job->request, exchange);
-    job->needs_leader = needs_leader != NULL && strcmp(needs_leader, "true") == 0;
     job->sync = (struct etcd_wait){.done = on_synced, .state = job};
     job->tick_sync = (struct etcd_wait){.done = on_ticked, .state = job};
     if (etcd_request_listen(&job->request, &etcd__watch_request__descriptor, read_wishes, on_room))

@@ -9,13 +9,6 @@
 
 struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__WatchCreate *asked)
 {
-    static const struct etcd_error negative = {ETCD_MALFORMED,
-                                               "\"start_revision\" must not be negative"};
-
-    if (asked->start_revision < 0) {
-        etcd_request_fail(request, &negative);
-        return NULL;
-    }
     struct etcd_watcher *watcher = mem_new(1, sizeof(*watcher));
     struct etcd_parser parser = {.arena = &watcher->arena, .prefix = request->parser.prefix};
     watcher->request = request;
@@ -43,6 +36,7 @@ void etcd_watcher_free(struct etcd_watcher *watcher)
     etcd_feed_stop(&watcher->feed);
     etcd_arena_release(&watcher->arena);
     list_remove(&watcher->link);
+    list_remove(&watcher->in_blocked);
     free(watcher);
 }
 
@@ -67,8 +61,8 @@ static void describe(const struct etcd_watcher *watcher, struct etcd_arena *aren
 }
 
 /* The changes of one revision are one message, so that a client never resumes between them. A
- * client that takes fragments joins them itself. */
-static void send_batch(struct etcd_watcher *watcher, const struct etcd_batch *batch)
+ * client that takes fragments joins them itself. False: they are too large for JSON. */
+static bool send_batch(struct etcd_watcher *watcher, const struct etcd_batch *batch)
 {
     Etcd__WatchResponse response = ETCD__WATCH_RESPONSE__INIT;
     struct etcd_arena arena = {.blocks = NULL};
@@ -94,25 +88,29 @@ static void send_batch(struct etcd_watcher *watcher, const struct etcd_batch *ba
         response.events[response.n_events++] = &events[i].message;
     }
     response.fragment = false;
-    if (response.n_events > 0) {
-        etcd_request_send(watcher->request, &response, watcher->feed.revision);
+    const bool fits = response.n_events == 0 ||
+                      etcd_request_try_send(watcher->request, &response, watcher->feed.revision);
+    if (response.n_events > 0 && fits) {
         watcher->has_sent = true;
         watcher->sent_up_to = batch->whole_at;
     }
     etcd_arena_release(&arena);
+    return fits;
 }
 
-static bool is_bulky(const struct etcd_watcher *watcher, const struct etcd_batch *batch)
+/* Roughly, and only up to the size from which a message is large. */
+static size_t measure(const struct etcd_watcher *watcher, const struct etcd_batch *batch)
 {
     size_t size = 0;
 
     for (size_t i = 0; i < batch->n && size <= EXCHANGE_BULK_BYTES; i++) {
         const struct etcd_version *change = batch->changes[i];
-        size +=
-            change->n_bytes +
-            (watcher->feed.wants_previous && change->older != NULL ? change->older->n_bytes : 0);
+        if (etcd_range_has(&watcher->feed.range, change->object.name))
+            size += change->n_bytes + (watcher->feed.wants_previous && change->older != NULL
+                                           ? change->older->n_bytes
+                                           : 0);
     }
-    return size > EXCHANGE_BULK_BYTES;
+    return size;
 }
 
 enum etcd_feed_news etcd_watcher_send(struct etcd_watcher *watcher, struct etcd_batch *ret_batch)
@@ -126,12 +124,16 @@ enum etcd_feed_news etcd_watcher_send(struct etcd_watcher *watcher, struct etcd_
         enum etcd_feed_news news = etcd_feed_next(&watcher->feed, ret_batch);
         if (news != ETCD_FEED_CHANGES)
             return news;
-        if (watcher->feed.lacks_bulk_room && is_bulky(watcher, ret_batch)) {
+        if (!exchange_can_afford(exchange, measure(watcher, ret_batch))) {
             watcher->feed.revision--; /* it comes again */
             etcd_feed_wake_in(&watcher->feed, EXCHANGE_BULK_PAUSE_MS);
             return news;
         }
-        send_batch(watcher, ret_batch);
+        if (!send_batch(watcher, ret_batch)) { /* the client lists again, and watches from there */
+            ret_batch->oldest_revision = watcher->feed.revision + 1;
+            watcher->feed.revision--;
+            return ETCD_FEED_COMPACTED;
+        }
         etcd_feed_forget(&watcher->feed);
     }
     etcd_feed_wake_in(&watcher->feed, 0);

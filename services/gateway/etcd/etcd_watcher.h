@@ -8,18 +8,19 @@
 #include "services/gateway/etcd/etcd_request.h"
 
 struct etcd_watcher {
+    int64_t id; /* first, for etcd_id_order */
     struct list_link link;
+    struct list_link in_blocked; /* while it waits for room in its stream */
     struct etcd_request *request;
-    int64_t id;
     bool drops_puts, drops_deletes, wants_progress, takes_fragments;
-    bool is_compacted;   /* it waits to be cancelled */
+    bool has_ended;      /* it waits to be cancelled */
     bool has_sent;       /* since the stream last cleared it */
     uint64_t sent_up_to; /* no event was newer; fit for etcd_feed_reach */
     struct etcd_arena arena;
     struct etcd_feed feed;
 };
 
-/* Its feed lacks `wake`, and has not started. NULL: the request has failed. */
+/* Its feed lacks `wake`, and has not started. */
 struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__WatchCreate *asked);
 void etcd_watcher_free(struct etcd_watcher *watcher);
 

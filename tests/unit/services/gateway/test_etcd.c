@@ -148,7 +148,7 @@ static void serve(struct run *run, struct etcd_read *read, uint64_t revision)
 /* The first read is answered at revision 10, and each further one `drift` later. */
 static void run_txn(struct run *run, const char *request, uint64_t drift)
 {
-    struct etcd_parser parser = {&run->arena, PREFIX, 0};
+    struct etcd_parser parser = {.arena = &run->arena, .prefix = PREFIX};
     char *text = mem_strdup(request);
 
     for (char *at = strchr(text, '\''); at != NULL; at = strchr(at, '\''))
@@ -206,6 +206,7 @@ static const struct plan_row {
     {"{" THEN(GET(A) "," GET(A_TO_D)) "}", 1, ETCD_PLAN_TORN, 2, 0, ETCD_OK},
     {"{" IF(D) THEN(PUT(C ",'ignore_value':true")) "}", 1, ETCD_PLAN_TORN, 2, 0,
      ETCD_KEY_NOT_FOUND},
+    {"{" IF(D) THEN(GET(C ",'revision':9")) "}", 1, ETCD_PLAN_TORN, 2, 0, ETCD_UNIMPLEMENTED},
     /* Refusals. */
     {"{" THEN(PUT(A) "," PUT(C ",'ignore_lease':true")) "}", 0, ETCD_PLAN_REFUSE, 1, 0,
      ETCD_KEY_NOT_FOUND},
@@ -285,6 +286,8 @@ START_TEST(what_is_not_decided_is_no_refusal)
         const struct etcd_error_row *row = etcd_error_row(etcd_error_of_name(names[i]));
         ck_assert_msg(row->status == 503 && row->code == 14, "%s", names[i]);
     }
+    ck_assert(etcd_error_is_passing("UNDECIDED") && etcd_error_is_passing("NOT_CURRENT"));
+    ck_assert(!etcd_error_is_passing("DENIED") && !etcd_error_is_passing("PROGRAM_TOO_OLD"));
 }
 END_TEST
 
@@ -312,7 +315,7 @@ static bool store_shows(const struct etcd_store *store, uint64_t revision, const
 START_TEST(the_store_has_every_revision_from_its_floor_on)
 {
     static uint64_t written[REVISIONS][NAMES];
-    struct etcd_store store = {.random = 1};
+    struct etcd_store store = {.index.random = 1};
     uint32_t seed = 1, n_live = 0;
 
     for (uint64_t revision = 1; revision < REVISIONS; revision++) {
@@ -333,7 +336,7 @@ START_TEST(the_store_has_every_revision_from_its_floor_on)
         etcd_store_trim(&store);
     for (uint32_t i = 0; i < NAMES; i++)
         n_live += written[REVISIONS - 1][i] != 0;
-    ck_assert(store.n_history_bytes == 0 && store.n_keys == n_live);
+    ck_assert(store.n_bytes == store.n_present_bytes && store.index.n_keys == n_live);
     etcd_store_clear(&store);
 }
 END_TEST

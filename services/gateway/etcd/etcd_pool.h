@@ -1,0 +1,40 @@
+/*
+ * etcd_pool - the values of all mirrors of a gateway, and the memory that they take together.
+ *
+ * No I/O. Callers whose prefixes overlap each have a store, but a value that several stores hold is
+ * kept and counted once. Every function accepts a NULL pool, for a store that shares nothing.
+ */
+#ifndef APM2_ETCD_POOL_H
+#define APM2_ETCD_POOL_H
+
+#include "services/libapm2/apm2_objects.h"
+
+/* What the allocator adds to a block. */
+#define ETCD_BLOCK_OVERHEAD 16u
+
+struct etcd_value {
+    struct etcd_value *next; /* in its bucket */
+    uint32_t hash, size;
+    uint32_t n_references;
+    uint32_t n_present; /* references by the newest version of a key */
+    char bytes[];
+};
+
+/* Zeroed, it is empty. It holds no memory once all values are released. */
+struct etcd_pool {
+    struct etcd_value **buckets;
+    size_t n_buckets, n_values;
+    /* The stores add their keys and versions to these two. */
+    size_t n_bytes;
+    size_t n_present_bytes; /* the part that no trimming of history frees */
+};
+
+/* Returns a reference to a copy of the object's value. */
+struct etcd_value *etcd_pool_take(struct etcd_pool *pool, const struct apm2_object *object);
+
+/* These three accept a NULL value. */
+void etcd_pool_release(struct etcd_pool *pool, struct etcd_value *value);
+void etcd_pool_mark(struct etcd_pool *pool, struct etcd_value *value, bool is_present);
+size_t etcd_value_bytes(const struct etcd_value *value);
+
+#endif
