@@ -20,7 +20,14 @@ etcd_program() {
             "see $WORK/$name.err"
 }
 
-# One member of Debian's etcd, at ETCD_URL.
+# Builds etcd/go as $WORK/etcd-go, or skips the test.
+etcd_go_build() {
+    command -v go >/dev/null || skip "it needs Go in PATH"
+    # In the test's own folder for caches, Go would compile all modules again.
+    must env -u XDG_CACHE_HOME go build -C "$E2E_HERE/etcd/go" -buildvcs=false -o "$WORK/etcd-go"
+}
+
+# One member of Debian's etcd, at ETCD_URL, with the pid etcd_pid.
 etcd_start() {
     local etcd peer=http://$E2E_NET.40:2380
     export ETCD_URL=http://$E2E_NET.40:2379
@@ -29,8 +36,20 @@ etcd_start() {
         --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
         --listen-client-urls "$ETCD_URL" --advertise-client-urls "$ETCD_URL" \
         >"$WORK/etcd.log" 2>&1 &
-    at_exit kill -9 $!
+    etcd_pid=$!
+    at_exit gateway_end "$etcd_pid"
     wait_until 60 "etcd answers" curl -sf -o /dev/null "$ETCD_URL/health"
+}
+
+# compare_with_etcd URL[,...] [MODE]: see etcd/differential.py. Each run takes new seeds.
+compare_with_etcd() {
+    local scheme n_seeds=${ETCD_SEEDS:-$(small_or_full 1 100)}
+    for scheme in http grpc; do
+        etcd_program differential "${ETCD_URL/http/$scheme}" "${1//http/$scheme}" \
+            "${ETCD_SEED:=1}" "$n_seeds" 150 "${2-}"
+        note "${2:-mirror} $scheme $(<"$WORK/differential.out")"
+        ETCD_SEED=$((ETCD_SEED + n_seeds))
+    done
 }
 
 # v3 URL PATH BODY [curl option...]: prints the status. The answer is in $WORK/answer.

@@ -35,7 +35,8 @@ gateway_start() {
         --gateway-listen "http://$host:2379" "$@" >>"$WORK/$name.log" 2>&1 &
     GATEWAY_PID=$!
     at_exit gateway_end "$GATEWAY_PID"
-    wait_until 30 "the gateway $name is ready; see $WORK/$name.log" gateway_is_ready "$host"
+    wait_until "${GATEWAY_READY_S:-30}" "the gateway $name is ready; see $WORK/$name.log" \
+        gateway_is_ready "$host"
 }
 
 # Only while it is still this shell's child, because a pid is used again.

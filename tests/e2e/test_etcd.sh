@@ -9,18 +9,15 @@ etcd_start
 GATEWAY_URL=$(gateway_url n1) OTHER_GATEWAY_URL=$(gateway_url n2)
 export GATEWAY_URL OTHER_GATEWAY_URL
 
-seed=${ETCD_SEED:-1} n_seeds=${ETCD_SEEDS:-$(small_or_full 1 100)}
-both=$GATEWAY_URL,$OTHER_GATEWAY_URL
 answers 200 true "$GATEWAY_URL" kv/put '{"key": "YQ=="}'
 past=$(jq -c '{key: "YQ==", revision: .header.revision}' "$WORK/answer")
 answers 200 true "$GATEWAY_URL" kv/deleterange '{"key": "YQ=="}'
-answers 200 '.count == "1"' "$OTHER_GATEWAY_URL" kv/range "$past" # older than its mirror
-for scheme in http grpc; do
-    etcd_program differential "${ETCD_URL/http/$scheme}" "${both//http/$scheme}" "$seed" \
-        "$n_seeds" 150
-    note "$scheme $(<"$WORK/differential.out")"
-    seed=$((seed + n_seeds))
-done
+answers 200 '.count == "1"' "$OTHER_GATEWAY_URL" kv/range "$past"
+compare_with_etcd "$GATEWAY_URL,$OTHER_GATEWAY_URL"
+gateway_start plain "$E2E_NET.32" --gateway-listen "http://dev@$E2E_NET.32:2379" \
+    --gateway-mirror-memory 0MiB
+plain=http://$E2E_NET.32:2379
+compare_with_etcd "$plain" no-mirror
 etcd_program tooz_users -v &
 tooz=$!
 etcd_program calls -v OnEtcd OnGateway
@@ -29,10 +26,8 @@ etcd_program calls -v OnEtcdInGrpc OnGatewayInGrpc
 
 # ---- without a mirror ----
 
-gateway_start plain "$E2E_NET.32" --gateway-listen "http://dev@$E2E_NET.32:2379" \
-    --gateway-mirror-memory 0MiB
 answers 200 true "$GATEWAY_URL" kv/deleterange '{"key": "AA==", "range_end": "AA=="}'
-GATEWAY_URL=http://$E2E_NET.32:2379 etcd_program calls -v \
+GATEWAY_URL=$plain etcd_program calls -v \
     OnGateway.test_{every_byte_in_order,expiry,lock_excludes,previous_values,progress} \
     OnGateway.test_{revoke_of_many_keys,several_watches,waiters_in_order,watch_from_the_future}
 

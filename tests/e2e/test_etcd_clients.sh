@@ -10,7 +10,7 @@
 cd "$WORK" || fail "cannot enter $WORK"
 etcdctl=$("$E2E_HERE/../../scripts/debian-tool" etcdctl) || fail "Debian's etcdctl cannot be had"
 if [[ $E2E_SCALE == full ]]; then
-    must go build -C "$E2E_HERE/etcd/go" -buildvcs=false -o "$WORK/etcd-go"
+    etcd_go_build
     must micromamba create --yes --prefix "$WORK/conda" --override-channels --channel conda-forge \
         coredns=1.8.4
 fi

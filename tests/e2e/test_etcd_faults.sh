@@ -41,7 +41,7 @@ must apm2 service stop consensus --node n4
 while read -r path body; do
     answers 503 '.code == 14' "http://$E2E_NET.31:2379" "$path" "$body"
 done <<'CALLS'
-kv/range {"key": "YQ==", "serializable": true}
+kv/range {"key": "YQ=="}
 kv/put {"key": "YQ==", "lease": 404}
 kv/deleterange {"key": "YQ=="}
 kv/txn {"compare": [{"key": "YQ==", "version": 7}]}
@@ -53,8 +53,9 @@ lease/revoke {"ID": 404}
 lease/leases {}
 lock/lock {"name": "YQ==", "lease": 404}
 watch {"create_request": {"key": "YQ=="}}
-maintenance/status {}
 CALLS
+wait_until 40 "a status" gateway_answers 200 "http://$E2E_NET.31:2379/v3/maintenance/status" -d '{}'
+must jq -e '.leader == null and .errors == ["etcdserver: no leader"]' "$WORK/body"
 lie none n1
 must apm2 service start consensus --node n3
 must apm2 service start consensus --node n4

@@ -1,6 +1,6 @@
 """Sends the same random requests to etcd and to a gateway, and compares the answers.
 
-    differential.py ETCD_URL GATEWAY_URL[,...] FIRST_SEED SEEDS STEPS
+    differential.py ETCD_URL GATEWAY_URL[,...] FIRST_SEED SEEDS STEPS [no-mirror | rules-3]
 
 The gateways are asked in turn. A URL that begins with grpc:// stands for gRPC.
 Both must be unused by others. Ids, the numbering of revisions and the seconds left of a lease may
@@ -28,13 +28,20 @@ REVISIONS = {"create_revision", "mod_revision", "start_revision"} | {
 }
 # What the gateway documents as unimplemented, and the generator cannot foresee.
 BEYOND = ("change a key 1 time", "compare or read at most")
+BEYOND_IN_MODE = {
+    "": (),
+    "no-mirror": ("old revisions cannot be read",),
+    "rules-3": ("until the cluster has version 4",),
+}
 FUTURE = 2**60
 
 
 class Generator:
     """Requests in etcd's numbering."""
 
-    def __init__(self, seed, revisions):
+    def __init__(self, seed, revisions, mode):
+        self.old_share = 0.02 if mode == "no-mirror" else 0.2
+        self.long_share = 0.01 if mode == "rules-3" else 0.1
         self.random = random.Random(seed)
         self.revisions = revisions
         self.keys = set()
@@ -53,7 +60,7 @@ class Generator:
         return b64(b"" if self.chance(0.005) else self.random.choice(self.keys))
 
     def bound(self):
-        if self.chance(0.1):  # longer than any name
+        if self.chance(self.long_share):  # longer than any name
             return b64(self.random.choice(self.keys) + self.random.choice(PIECES) * 1900)
         return self.key() if self.chance(0.6) else b64(self.any_key())
 
@@ -84,7 +91,7 @@ class Generator:
             keys_only=(0.2, True),
             countOnly=(0.1, True),
             serializable=(0.2, True),
-            revision=(0.2, FUTURE if self.chance(0.1) else self.revision()),
+            revision=(self.old_share, FUTURE if self.chance(0.1) else self.revision()),
             min_mod_revision=(0.1, self.revision()),
             max_mod_revision=(0.1, self.revision()),
             min_create_revision=(0.1, self.revision()),
@@ -192,7 +199,9 @@ def without_ids(answer):
 
 
 class Pair:
-    def __init__(self, etcd_url, gateway_urls):
+    def __init__(self, etcd_url, gateway_urls, mode):
+        self.mode = mode
+        self.beyond = BEYOND + BEYOND_IN_MODE[mode]
         self.gateways = itertools.cycle(map(client_for, gateway_urls.split(",")))
         self.etcd, self.gateway = client_for(etcd_url), next(self.gateways)
         self.theirs = [revision(self.etcd.call("kv/range", **ALL))]
@@ -229,7 +238,7 @@ class Pair:
         if path.startswith("lease/"):  # as in etcd, its header has the revision that a member knows
             self.gateway.call("kv/range", **ALL)
         status, ours = self.gateway.send(path, self.to_ours(body))
-        if status == 501 and any(reason in ours["message"] for reason in BEYOND):
+        if status == 501 and any(reason in ours["message"] for reason in self.beyond):
             self.counts["unimplemented"] += 1
             return ours
         their_status, theirs = self.etcd.send(path, body)
@@ -257,6 +266,8 @@ class Pair:
             assert message and not message.get("canceled"), message
             events = self.to_theirs(message) if translate else message
             revisions = {int(event["kv"]["mod_revision"]) for event in events.get("events", [])}
+            if translate and self.mode == "rules-3":  # each key of a lease has its own revision
+                revisions -= self.revokes
             assert not revisions & found.keys(), f"a revision is split: {message}"
             for event in events.get("events", []):
                 found[int(event["kv"]["mod_revision"])].append(event)
@@ -273,7 +284,7 @@ class Pair:
 
 
 def run_seed(pair, seed, n_steps):
-    generator = Generator(seed, pair.theirs)
+    generator = Generator(seed, pair.theirs, pair.mode)
     first = len(pair.theirs)
     live = generator.watch()
     streams = [pair.etcd.watch(**live), pair.gateway.watch(**live)]
@@ -304,8 +315,8 @@ def run_seed(pair, seed, n_steps):
         )
 
 
-def main(etcd_url, gateway_urls, first_seed, n_seeds, n_steps):
-    pair = Pair(etcd_url, gateway_urls)
+def main(etcd_url, gateway_urls, first_seed, n_seeds, n_steps, mode=""):
+    pair = Pair(etcd_url, gateway_urls, mode)
     for seed in range(int(first_seed), int(first_seed) + int(n_seeds)):
         try:
             run_seed(pair, seed, int(n_steps))

@@ -96,6 +96,7 @@ class GrpcClient(Client):
     def connect(self) -> Any:
         options = {
             "grpc.max_receive_message_length": -1,
+            "grpc.http2.bdp_probe": 0,  # or it would read megabytes of a paused stream
             "grpc.enable_http_proxy": 0,
             "grpc.max_reconnect_backoff_ms": 500,
             "grpc.use_local_subchannel_pool": 1,

@@ -24,11 +24,14 @@ type figures map[string]float64
 var (
 	ctx     = context.Background()
 	seconds = flag.Float64("seconds", 5, "how long a load lasts")
+	limit   = flag.Duration("limit", 5*time.Minute, "after this time it fails")
 	clients []*etcd.Client
 	parts   = map[string]func() figures{
 		"concurrency": checkConcurrency,
 		"writers":     writers, "readers": readers, "one_key": oneKey, "keep_alive": keepAlive,
 		"list": list, "mutex": mutexQueue, "large": renewalsBesideLargeWrites,
+		"fill": fillStore, "check": checkStore, "put": storePuts, "get": storeGets,
+		"page": storePages, "endure": endure,
 	}
 )
 
@@ -59,8 +62,8 @@ func together(n int, work func(i int)) {
 	group.Wait()
 }
 
-func connect(endpoint string) *etcd.Client {
-	config := etcd.Config{Endpoints: []string{endpoint}, DialTimeout: time.Minute}
+func connect(endpoints ...string) *etcd.Client {
+	config := etcd.Config{Endpoints: endpoints, DialTimeout: time.Minute}
 	config.Username, config.Password, _ = strings.Cut(os.Getenv("ETCDCTL_USER"), ":")
 	if file := os.Getenv("ETCDCTL_CACERT"); file != "" {
 		config.TLS = must(transport.TLSInfo{TrustedCAFile: file}.ClientConfig())
@@ -74,7 +77,7 @@ func main() {
 	if part == nil || flag.NArg() < 2 {
 		log.Fatal("usage: etcd-go [-seconds N] WHAT ENDPOINT...")
 	}
-	time.AfterFunc(5*time.Minute, func() { log.Fatal("not in time") })
+	time.AfterFunc(*limit, func() { log.Fatal("not in time") })
 	for _, endpoint := range flag.Args()[1:] {
 		clients = append(clients, connect(endpoint))
 	}
