@@ -6,13 +6,15 @@
 
 #define TAG "Approvals"
 
-static const struct shape shape_approver =
-    OBJECT_OF("Approver", MUST_HAVE("key", shape_hash, "The approver's public key."),
-              MUST_HAVE("vote", shape_text_or_null, "`yes`, `no`, or null before its vote."),
-              MAY_HAVE("name", shape_text, "The key's name."),
-              MAY_HAVE("reason", shape_text, "Of its vote. Not in lists."),
-              MAY_HAVE("retracted", shape_flag, "It has taken its yes back. Not in lists."),
-              MAY_HAVE("revoked", shape_flag, "It can no longer vote."));
+static const struct shape shape_approver = OBJECT_OF(
+    "Approver", MUST_HAVE("key", shape_hash, "The approver's public key."),
+    MUST_HAVE("vote", shape_text_or_null, "`yes`, `no`, or null before its vote."),
+    MAY_HAVE("name", shape_text, "The key's name."),
+    MAY_HAVE("current_key", shape_hash, "The key that votes for it, after its rotations."),
+    MAY_HAVE("group", shape_text, "Its group, which has one yes for all its keys."),
+    MAY_HAVE("reason", shape_text, "Of its vote. Not in lists."),
+    MAY_HAVE("retracted", shape_flag, "It has taken its yes back. Not in lists."),
+    MAY_HAVE("revoked", shape_flag, "It can no longer vote."));
 static const struct shape shape_approvers = ARRAY_OF(shape_approver, 0, 0);
 static const struct shape shape_stage = ONE_OF("pending", "approved", "ended");
 
@@ -32,6 +34,8 @@ static const struct shape shape_approval = OBJECT_OF(
     MUST_HAVE("bound", shape_flag, "The id stands for this requester and content alone."),
     MUST_HAVE("revision", shape_number, "The revision of its last change."),
     MAY_HAVE("lapses_ms", shape_number, "When it leaves its state by itself."),
+    MAY_HAVE("ended_ms", shape_number, "If it is only left in the ledger: its last change."),
+    MAY_HAVE("removed_ms", shape_number, "When such a request was removed."),
     MUST_HAVE("need", shape_number, "How many approvals it needs."),
     MUST_HAVE("yes", shape_number, "How many have approved."),
     MUST_HAVE("no", shape_number, "How many have denied."),
@@ -45,17 +49,19 @@ static const struct shape shape_approval = OBJECT_OF(
 static void start(struct job *job, enum apm2_approval_verb verb, job_fn *then)
 {
     char *payload = json_dumps(json_object_get(job->input, "request"), JSON_COMPACT);
-    const struct apm2_approval_task task = {.verb = verb,
-                                            .policy = job_text(job, "policy"),
-                                            .id = job_text(job, "id"),
-                                            .payload = payload,
-                                            .ttl_ms = job_number(job, "ttl_ms", 0),
-                                            .request_id = job->request_id,
-                                            .reason = job_text(job, "reason"),
-                                            .digest = job_text(job, "digest"),
-                                            .includes_ended =
-                                                job_flag(job, "all") || job_has(job, "state"),
-                                            .timeout_ms = job->timeout_ms};
+    const struct apm2_approval_task task = {
+        .verb = verb,
+        .policy = job_text(job, "policy"),
+        .id = job_text(job, "id"),
+        .payload = payload,
+        .ttl_ms = job_number(job, "ttl_ms", 0),
+        .request_id = job->request_id,
+        .reason = job_text(job, "reason"),
+        .digest = job_text(job, "digest"),
+        .includes_ended = job_flag(job, "all") || job_has(job, "state"),
+        .includes_history = job_flag(job, "history") || job_has(job, "since_ms"),
+        .since_s = apm2_approval_since_s(job_number(job, "since_ms", 0)),
+        .timeout_ms = job->timeout_ms};
 
     job_await(job, apm2_call_approval(job->session, &task, &job->call, &job->why), then);
     free(payload);
@@ -144,6 +150,7 @@ const struct operation op_approval_approve = {
     .description = "The policy has to list the caller's key. A requester cannot vote.",
     .input = &vote_input,
     .output = &shape_approval,
+    .is_closed_to_logins = true,
     .run = approve,
 };
 
@@ -153,6 +160,7 @@ const struct operation op_approval_deny = {
     .summary = "Vote against a request",
     .input = &vote_input,
     .output = &shape_approval,
+    .is_closed_to_logins = true,
     .run = deny,
 };
 
@@ -163,6 +171,7 @@ const struct operation op_approval_retract = {
     .description = "It works until the request is used. An approved request is pending again.",
     .input = &vote_input,
     .output = &shape_approval,
+    .is_closed_to_logins = true,
     .run = retract,
 };
 
@@ -258,7 +267,9 @@ static void on_listed(struct job *job, struct apm2_call *call)
                         json_object_get(json_array_get(all, i), "state"))))
             selected[n++] = json_array_get(all, i);
     qsort((void *)selected, n, sizeof(*selected), compare_ids);
-    job_answer(job, page_of(job, selected, n));
+    json_t *page = page_of(job, selected, n);
+    (void)json_object_set(page, "history_pruned", json_object_get(answer, "history_pruned"));
+    job_answer(job, page);
     free((void *)selected);
     json_decref(answer);
 }
@@ -272,10 +283,13 @@ static void list(struct job *job)
 static const struct shape list_input = OBJECT_OF(
     NULL, MAY_HAVE("prefix", shape_prefix, "Only ids that begin with this, such as \"deploy/\"."),
     MAY_HAVE("all", shape_flag, "Also those that have ended."),
+    MAY_HAVE("history", shape_flag, "Also those that are only left in the ledger."),
+    MAY_HAVE("since_ms", shape_ttl, "Likewise, if they ended at most so long ago."),
     MAY_HAVE("state", shape_id, "Only those in this state, ended or not."), PAGE_INPUT_MEMBERS);
 static const struct shape shape_approvals = ARRAY_OF(shape_approval, 0, 0);
 static const struct shape list_output = OBJECT_OF(
-    "ApprovalPage", MUST_HAVE("approvals", shape_approvals, "Ordered by id."), PAGE_OUTPUT_MEMBERS);
+    "ApprovalPage", MUST_HAVE("approvals", shape_approvals, "Ordered by id."),
+    MAY_HAVE("history_pruned", shape_flag, "Older requests may be missing."), PAGE_OUTPUT_MEMBERS);
 
 const struct operation op_approval_list = {
     .id = "listApprovals",

@@ -46,9 +46,35 @@ static void grant(struct job *job)
 
     rename_member(payload, "id", "capability_id");
     rename_member(payload, "parent", "from");
-    job_submit(job, job_has(job, "parent") ? "CapabilityDelegated" : "CapabilityGranted", payload,
-               job_pass_outcome);
+    const char *type = job_has(job, "parent") ? "CapabilityDelegated" : "CapabilityGranted";
+    if (job_has(job, "enrol")) {
+        (void)json_object_del(payload, "enrol");
+        (void)json_object_update(payload, json_object_get(job->input, "enrol"));
+        type = "KeyEnrolled";
+    }
+    job_submit(job, type, payload, job_pass_outcome);
 }
+
+static bool is_lower_hex(const char *text)
+{
+    return text[strspn(text, "0123456789abcdef")] == 0;
+}
+
+static bool is_member_name(const char *text)
+{
+    return text[strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789._-")] == 0;
+}
+
+static const struct text_form form_signature = {"^[0-9a-f]*$", is_lower_hex, "hex digits"};
+static const struct text_form form_member_name = {"^[a-z0-9._-]*$", is_member_name,
+                                                  "a member's name"};
+const struct shape shape_signature = {
+    .kind = SHAPE_TEXT, .min = 128, .max = 128, .form = &form_signature};
+static const struct shape shape_member_name = {
+    .kind = SHAPE_TEXT, .min = 1, .max = 32, .form = &form_member_name, .example = "\"acme\""};
+static const struct shape shape_enrolment = OBJECT_OF(
+    "Enrolment", MUST_HAVE("member", shape_member_name, "The member for which the caller works."),
+    MUST_HAVE("consent", shape_signature, "As `apm2 key public --member --json` prints it."));
 
 static const struct shape grant_input = OBJECT_OF(
     "GrantCapability", MUST_HAVE("id", shape_id, "A name for the new capability."),
@@ -58,7 +84,8 @@ static const struct shape grant_input = OBJECT_OF(
     MAY_HAVE("ttl_ms", shape_ttl, "How long it lasts; as long as its parent by default."),
     MAY_HAVE("leases_max", shape_quota, "Limits its leases and those of its descendants."),
     MAY_HAVE("actors_max", shape_quota, "Limits its descendants."),
-    MAY_HAVE("parent", shape_id, "The caller's capability from which it is delegated."));
+    MAY_HAVE("parent", shape_id, "The caller's capability from which it is delegated."),
+    MAY_HAVE("enrol", shape_enrolment, "In a joint namespace, the consent of a new key."));
 
 const struct operation op_capability_grant = {
     .id = "grantCapability",
@@ -67,6 +94,7 @@ const struct operation op_capability_grant = {
     .description = "Needs the right capability/grant, or with `parent` capability/delegate.",
     .input = &grant_input,
     .output = &shape_applied,
+    .is_closed_to_logins = true,
     .run = grant,
 };
 
@@ -92,6 +120,7 @@ const struct operation op_capability_revoke = {
     .description = "Needs the right capability/revoke.",
     .input = &revoke_input,
     .output = &shape_applied,
+    .is_closed_to_logins = true,
     .run = revoke_capability,
 };
 

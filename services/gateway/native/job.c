@@ -8,6 +8,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 #include "services/gateway/native/failure.h"
+#include "common/platform/os/log.h"
 
 const struct shape shape_written = OBJECT_OF(
     "Written", MUST_HAVE("revision", shape_number,
@@ -25,10 +26,10 @@ void job_answer(struct job *job, json_t *body)
 }
 
 /* Takes `more`, which may be NULL. */
-static void fail_with(struct job *job, const struct apm2_error_detail *why, json_t *more)
+static void fail_with(struct job *job, const char *error, const char *text, json_t *more)
 {
-    json_t *body = failure_json(why->error, why->text);
-    unsigned status = failure_status(why->error);
+    json_t *body = failure_json(error, text);
+    unsigned status = failure_status(error);
 
     if (more != NULL)
         (void)json_object_update_new(body, more);
@@ -39,7 +40,7 @@ static void fail_with(struct job *job, const struct apm2_error_detail *why, json
 
 void job_fail(struct job *job, const struct apm2_error_detail *why)
 {
-    fail_with(job, why, NULL);
+    fail_with(job, why->error, why->text, NULL);
 }
 
 void job_refuse(struct job *job, enum apm_err err, const char *format, ...)
@@ -51,7 +52,15 @@ void job_refuse(struct job *job, enum apm_err err, const char *format, ...)
     va_start(args, format);
     (void)vsnprintf(why.text, sizeof(why.text), format, args);
     va_end(args);
+    if (err == APM_ERR_DENIED) /* no validator sees this request */
+        LOG_INFO("request_denied", F_STR("caller", caller_name(job->caller)),
+                 F_STR("why", why.text));
     job_fail(job, &why);
+}
+
+void job_refuse_content(struct job *job, const char *text)
+{
+    fail_with(job, outcome_name(OUTCOME_BAD_PAYLOAD), text, NULL);
 }
 
 json_t *job_json_of(struct job *job, const struct apm2_call *call)
@@ -98,12 +107,12 @@ static json_t *blocker_of(const struct apm2_call *call, const struct apm2_error_
 
 /* The request has the form of the OpenAPI file. So what the library finds wrong with it is its
  * content, and gets the code that the validators would have given. */
-void job_fail_call(struct job *job, json_t *more)
+static void fail_call(struct job *job, json_t *more)
 {
-    if (strcmp(job->why.error, apm_err_name(APM_ERR_BAD_INPUT)) == 0)
-        (void)snprintf(job->why.error, sizeof(job->why.error), "%s",
-                       outcome_name(OUTCOME_BAD_PAYLOAD));
-    fail_with(job, &job->why, more);
+    const bool is_content = strcmp(job->why.error, apm_err_name(APM_ERR_BAD_INPUT)) == 0;
+
+    fail_with(job, is_content ? outcome_name(OUTCOME_BAD_PAYLOAD) : job->why.error, job->why.text,
+              more);
 }
 
 static void on_call_done(void *state, struct apm2_call *call)
@@ -113,13 +122,13 @@ static void on_call_done(void *state, struct apm2_call *call)
     if (apm2_call_result(call, &job->why))
         job->then(job, call);
     else
-        job_fail_call(job, blocker_of(call, &job->why));
+        fail_call(job, blocker_of(call, &job->why));
 }
 
 void job_await(struct job *job, bool is_started, job_fn *then)
 {
     if (!is_started) {
-        job_fail_call(job, NULL);
+        fail_call(job, NULL);
         return;
     }
     job->then = then;
@@ -254,6 +263,10 @@ void job_begin(struct exchange *exchange)
     job->timeout_ms = exchange_timeout_ms(exchange);
     if (job->operation->state_size > 0)
         job->state = mem_new(1, job->operation->state_size);
-    if (strcmp(route->method, "POST") == 0 ? read_write(job) : read_query(job))
+    if (job->operation->is_closed_to_logins && caller_allows_login(job->caller))
+        job_refuse(job, APM_ERR_DENIED,
+                   "a caller that allows logins can neither grant, revoke nor vote; use a separate "
+                   "caller");
+    else if (strcmp(route->method, "POST") == 0 ? read_write(job) : read_query(job))
         job->operation->run(job);
 }

@@ -24,6 +24,9 @@ struct operation {
     const struct shape *input, *output;
     bool is_stream;   /* `output` is one line of it */
     bool has_payload; /* `input` has a member that may hold any JSON */
+    /* A caller that allows logins is refused. It could otherwise outlast its token, end other
+     * logins, or vote on the requests of its own. */
+    bool is_closed_to_logins;
 
     void (*run)(struct job *job);
     size_t state_size;
@@ -83,6 +86,8 @@ void job_answer(struct job *job, json_t *body);
 void job_fail(struct job *job, const struct apm2_error_detail *why);
 void job_refuse(struct job *job, enum apm_err err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Answers BAD_PAYLOAD, for a request that has the form of the OpenAPI file but makes no sense. */
+void job_refuse_content(struct job *job, const char *text);
 
 /* The call's JSON, parsed: a new reference. */
 json_t *job_json_of(struct job *job, const struct apm2_call *call); /* NULL: the job has failed */
@@ -91,8 +96,5 @@ void job_pass_json(struct job *job, struct apm2_call *call);
 void job_pass_revision(struct job *job, struct apm2_call *call);
 void job_pass_outcome(struct job *job, struct apm2_call *call);
 extern const struct shape shape_written, shape_applied;
-
-/* Answers with `job->why`. The request has a valid form, so BAD_INPUT becomes BAD_PAYLOAD. */
-void job_fail_call(struct job *job, json_t *more);
 
 #endif

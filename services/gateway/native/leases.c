@@ -32,6 +32,7 @@ static const struct shape shape_lease = OBJECT_OF(
     MUST_HAVE("ttl_ms", shape_number, "The ttl that it, or its session, got last."),
     MUST_HAVE("renewals", shape_number, "How often it was renewed."),
     MUST_HAVE("issuer", shape_hash, "The key that asked for it."),
+    MAY_HAVE("member", shape_text, "In a joint namespace: the member that holds it."),
     MAY_HAVE("capability", shape_text, "The capability for which it counts."),
     MAY_HAVE("seq", shape_number, "The record that granted it."),
     MAY_HAVE("session", shape_hash, "The `id` of the lease with which it ends."),

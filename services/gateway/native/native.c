@@ -139,6 +139,9 @@ static const struct route routes[] = {
     GET("proofs/record", op_proof_record),
     GET("proofs/observation", op_observation_proof),
 
+    GET("login/terms", op_login_terms),
+    POST("login", op_login),
+
     GET("caller", op_caller),
     GET("openapi.json", op_openapi),
     {.path = NULL},

@@ -168,7 +168,7 @@ static const struct shape shape_expectations =
 static const struct shape shape_changes = ARRAY_OF(shape_change, 0, APM2_LARGE_CHANGES_MAX);
 static const struct shape change_input =
     OBJECT_OF("ChangeObjects", MAY_HAVE("expect", shape_expectations, "All of these have to hold."),
-              MUST_HAVE("changes", shape_changes, "At most 64 KiB together, each name once."));
+              MUST_HAVE("changes", shape_changes, "At most 1.75 MiB in all, each name once."));
 
 const struct operation op_object_change = {
     .id = "changeObjects",

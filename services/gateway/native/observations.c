@@ -149,11 +149,7 @@ const struct operation op_observation_report =
 static void clean_page(struct job *job)
 {
     if ((json_text(job->input, "prefix")[0] != 0) == json_flag(job->input, "all")) {
-        (void)snprintf(job->why.error, sizeof(job->why.error), "%s",
-                       apm_err_name(APM_ERR_BAD_INPUT));
-        (void)snprintf(job->why.text, sizeof(job->why.text),
-                       "give either a prefix that is not empty, or \"all\": true");
-        job_fail_call(job, NULL);
+        job_refuse_content(job, "give either a prefix that is not empty, or \"all\": true");
         return;
     }
     const char *prefix = job_prefix(job);
@@ -270,7 +266,9 @@ static const struct shape shape_conflicts = ARRAY_OF(shape_conflict, 0, 0);
 static const struct shape shape_late = OBJECT_OF(
     "LateWrite", NAME_MEMBERS, SIDE_MEMBERS, MUST_HAVE("op", shape_op, "What it would have done."),
     MAY_HAVE("reason", shape_text,
-             "horizon: it was cut off for too long. removed: it was stamped before a removal."));
+             "horizon: it was cut off for too long. removed: it was stamped before a removal. "
+             "unconfirmed: too few validators have accepted it so far. refused: a joint namespace "
+             "has not accepted it."));
 static const struct shape shape_lates = ARRAY_OF(shape_late, 0, 0);
 
 static const struct shape shape_member = {.kind = SHAPE_TEXT, .form = &form_text};

@@ -11,6 +11,9 @@ static const struct shape shape_person = OBJECT_OF(
     "NamedKey", MUST_HAVE("key", shape_hash, "A public key."),
     MAY_HAVE("name", shape_text, "Its name. Show it with the key's first digits."),
     MAY_HAVE("named_by", shape_hash, "From /v1/key: the key that gave the name."),
+    MAY_HAVE("group", shape_text, "Of a voter: its group."),
+    MAY_HAVE("current_key", shape_hash, "What has become of the key by its own rotations."),
+    MAY_HAVE("rotated", shape_flag, "Of a voter: its current key has replaced another."),
     MAY_HAVE("revoked", shape_flag, "Of a voter: it can no longer vote."),
     MAY_HAVE("capability", shape_text, "Of a voter: the capability that its vote rests on."));
 static const struct shape shape_people = ARRAY_OF(shape_person, 0, 0);
@@ -30,9 +33,10 @@ static const struct shape shape_policy = OBJECT_OF(
     MUST_HAVE("namespace", shape_text, "Its namespace."),
     MUST_HAVE("prefix", shape_text, "Of its requests."), MUST_HAVE("type", shape_text, "Its type."),
     MUST_HAVE("version", shape_number, "The version in force."),
-    MUST_HAVE("need", shape_number, "How many approvers decide a request or a change."),
+    MUST_HAVE("need", shape_number, "How many approvers, or groups, decide a request or a change."),
     MUST_HAVE("approvers", shape_keys, "The listed keys."),
     MUST_HAVE("voters", shape_people, "The same with their names and standing."),
+    MAY_HAVE("groups", shape_any_object, "The keys of each group, by its name."),
     MUST_HAVE("expires_after_ms", shape_number, "How long a request waits."),
     MUST_HAVE("retired", shape_flag, "It takes no new requests."),
     MUST_HAVE("pending", shape_changes, "The changes that wait for consent."));

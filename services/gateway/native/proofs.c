@@ -22,6 +22,8 @@ static void prove(struct job *job, job_fn *then)
                                                .seq = job_number(job, "seq", 0),
                                                .with_content = job_flag(job, "content"),
                                                .without_voters = job_flag(job, "without_voters"),
+                                               .flags =
+                                                   job_flag(job, "party") ? APM2_PROOF_PARTY : 0,
                                                .timeout_ms = job->timeout_ms};
 
     job_await(job, apm2_call_proof(job->session, &options, &job->call, &job->why), then);
@@ -33,7 +35,9 @@ static void prove_name(struct job *job)
 }
 
 static const struct shape lease_input =
-    OBJECT_OF(NULL, MUST_HAVE("resource", shape_name, "The resource's name."), NONCE_MEMBER);
+    OBJECT_OF(NULL, MUST_HAVE("resource", shape_name, "The resource's name."), NONCE_MEMBER,
+              MAY_HAVE("party", shape_flag,
+                       "Also name the key and the member, for verifiers newer than 0.3.0."));
 static const struct shape object_input =
     OBJECT_OF(NULL, MUST_HAVE("name", shape_object_name, "The object's name."), NONCE_MEMBER,
               MAY_HAVE("without_voters", shape_flag,

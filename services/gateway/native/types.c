@@ -100,7 +100,7 @@ static void on_listed(struct job *job, struct apm2_call *call)
 static void list(struct job *job)
 {
     if (job_prefix(job) != NULL)
-        job_ask(job, "definitions", json_object(), on_listed);
+        job_ask(job, "definitions", json_pack("{s:b}", "groups", 1), on_listed);
 }
 
 static const struct shape list_input = OBJECT_OF(

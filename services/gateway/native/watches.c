@@ -11,6 +11,7 @@
 #define PROGRESS_EVERY_MS 3000u
 /* The library tells of items and failures, but not that a watch without items has begun. */
 #define BEGIN_POLL_MS 10u
+#define REOPEN_PAUSE_MS 200u
 #define ITEMS_PER_TURN 256u
 #define LINE_BYTES_MAX (8u * MIB)
 #define PRESENT_FREE_BYTES (64u * KIB)
@@ -185,6 +186,28 @@ static void rest(struct job *job)
     await_news(job, (feed->end_ms < feed->progress_ms ? feed->end_ms : feed->progress_ms) - now_ms);
 }
 
+static void reopen(void *state)
+{
+    struct job *job = state;
+
+    job->operation->run(job);
+}
+
+/* The library has dropped what a paused client had not read. False: it has failed otherwise. */
+static bool resume_from_cursor(struct job *job)
+{
+    struct feed *feed = job->state;
+    const char *cursor = apm2_watch_cursor(feed->watch);
+
+    if (strcmp(job->why.error, apm_err_name(APM_ERR_FELL_BEHIND)) != 0 ||
+        strcmp(cursor, "now") == 0)
+        return false;
+    (void)json_object_set_new(job->input, "from", json_string(cursor));
+    pending_cancel(&job->pending);
+    timer_start(&feed->timer, job->caller, REOPEN_PAUSE_MS, reopen, job);
+    return true;
+}
+
 /* False: there is nothing more to do for now. */
 static bool pass_item(struct job *job)
 {
@@ -192,7 +215,8 @@ static bool pass_item(struct job *job)
     const struct apm2_item *item = NULL;
 
     if (!apm2_watch_next(feed->watch, 0, &item, &job->why)) {
-        fail(job);
+        if (!resume_from_cursor(job))
+            fail(job);
         return false;
     }
     if (item == NULL && !feed->is_streaming && !apm2_watch_progress(feed->watch).has_begun) {
@@ -271,8 +295,15 @@ static void open_feed(struct job *job, watch_opener *opener, struct apm2_watch_o
         return;
     if (job_has(job, "from"))
         options.from = job_text(job, "from");
-    if (opener(job->session, &options, &feed->watch, &job->why))
+    struct apm2_watch *watch = NULL;
+    if (opener(job->session, &options, &watch, &job->why)) {
+        apm2_watch_close(&feed->watch);
+        feed->watch = watch;
         pump(job);
+        return;
+    }
+    if (feed->is_streaming)
+        fail(job);
     else if (job_has(job, "from") && strcmp(job->why.error, apm_err_name(APM_ERR_BAD_INPUT)) == 0)
         job_refuse(job, APM_ERR_NOT_FOUND, "from: %s", job->why.text); /* its form is right */
     else
@@ -388,8 +419,14 @@ static const struct shape shape_notice = ONE_OF("progress", "end", "error");
         MAY_HAVE("time_ms", shape_number, "That block's time."),                                   \
         MAY_HAVE("confirmed", shape_flag, "Always true: f + 1 validators agree on this.")
 
+#define PARTY_MEMBERS                                                                              \
+    MAY_HAVE("issuer", shape_hash, "Of a grant: the key that took the lease."),                    \
+        MAY_HAVE("member", shape_text, "That key's member, in a joint namespace."),                \
+        MAY_HAVE("acts_for", shape_text,                                                           \
+                 "`t0` for an act of T0, which its signer only delivered.")
+
 static const struct shape lease_line = OBJECT_OF(
-    "LeaseLine", LINE_MEMBERS,
+    "LeaseLine", LINE_MEMBERS, PARTY_MEMBERS,
     MAY_HAVE("change", shape_text,
              "`held`, `free` and `listed` tell the state at the beginning. Changes are `granted`, "
              "`released` and `expired`."),
@@ -414,18 +451,18 @@ static const struct shape object_line = OBJECT_OF(
     MAY_HAVE("prefix", shape_text, "With `listed`: all objects below this prefix were told."),
     MAY_HAVE("objects", shape_number, "With `listed`: how many they were."));
 
-static const struct shape record_line =
-    OBJECT_OF("RecordLine", LINE_MEMBERS, MAY_HAVE("type", shape_text, "The event's type."),
-              MAY_HAVE("outcome", shape_text, "APPLIED, or why it was rejected."),
-              MAY_HAVE("reason", shape_text, "A rejection in words."),
-              MAY_HAVE("kind", shape_text, "`event` if it was submitted, and else `derived`."),
-              MAY_HAVE("event", shape_any_object, "The event, with its `payload`."),
-              MAY_HAVE("actor", shape_hash, "The key that signed it."),
-              MAY_HAVE("bundle", shape_hash, "Its bundle."),
-              MAY_HAVE("position", shape_number, "Its place in that bundle."),
-              MAY_HAVE("index", shape_number, "Its place in the block."),
-              MAY_HAVE("block", shape_hash, "The block's id."),
-              MAY_HAVE("replaced", shape_flag, "A LeaseExpired that follows the next grant."));
+static const struct shape record_line = OBJECT_OF(
+    "RecordLine", LINE_MEMBERS, PARTY_MEMBERS, MAY_HAVE("type", shape_text, "The event's type."),
+    MAY_HAVE("outcome", shape_text, "APPLIED, or why it was rejected."),
+    MAY_HAVE("reason", shape_text, "A rejection in words."),
+    MAY_HAVE("kind", shape_text, "`event` if it was submitted, and else `derived`."),
+    MAY_HAVE("event", shape_any_object, "The event, with its `payload`."),
+    MAY_HAVE("actor", shape_hash, "The key that signed it."),
+    MAY_HAVE("bundle", shape_hash, "Its bundle."),
+    MAY_HAVE("position", shape_number, "Its place in that bundle."),
+    MAY_HAVE("index", shape_number, "Its place in the block."),
+    MAY_HAVE("block", shape_hash, "The block's id."),
+    MAY_HAVE("replaced", shape_flag, "A LeaseExpired that follows the next grant."));
 
 static const struct shape lease_input = OBJECT_OF(NULL, RESOURCE_MEMBER, STREAM_MEMBERS);
 static const struct shape leases_input = OBJECT_OF(NULL, PREFIX_MEMBER, STREAM_MEMBERS);

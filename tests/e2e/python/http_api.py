@@ -7,6 +7,8 @@ import os
 
 import gateway_client
 from gateway_client import OPENAPI, ROOT, Case, Client, command, grant_name
+from issuer import Issuer
+from login_client import add_issuer, consent_to
 
 FOREVER_MS = 600000
 
@@ -19,6 +21,22 @@ def tearDownModule():
 def verify(proof, *options):
     options = ["--genesis", f"{os.environ['APM2_CLUSTER']}/genesis.json", *options]
     return json.loads(command("proof", "verify", "-", "--json", *options, stdin=json.dumps(proof)))
+
+
+class Logins(Case):
+    def test_a_key_signs_the_terms_of_either_gateway(self):
+        issuer = Issuer()
+        token = add_issuer(self, issuer, "logins", "--login")
+        one, two = Client(self.one.url, token), Client(self.two.url, token)
+        consent = consent_to(one.get("login/terms"))
+        other = Client(self.one.url, issuer.token(team="logins", sub="another job"))
+        self.refused(409, "BAD_PAYLOAD", other.post, "login", **consent)
+        self.refused(409, "BAD_PAYLOAD", one.post, "login", **consent | {"public_key": "ab" * 32})
+        self.refused(403, "DENIED", self.one.post, "login", **consent)
+        login = two.post("login", "once", **consent)
+        self.assertEqual((login["identity"], login["rights"]), ("job", "lease/* object/*"))
+        self.assertEqual(one.post("login", "once", **consent), login)
+        self.refused(409, "KEY_IN_USE", one.post, "login", **consent)
 
 
 class Observations(Case):
@@ -300,6 +318,8 @@ class Watches(Case):
         self.acquire(holder="a")
         proof = self.one.get("proofs/lease", resource=self.name, nonce="4711")
         self.assertEqual(verify(proof, "--nonce", "4711")["lease"]["holder"], "a")
+        proof = self.one.get("proofs/lease", resource=self.name, party=True)
+        self.assertEqual(verify(proof)["lease"]["issuer"], self.one.get("caller")["key"])
         revision = self.one.post("objects/put", name=self.name, value="x")["revision"]
         proof = self.one.get("proofs/object", name=self.name)
         self.assertEqual(verify(proof)["object"]["revision"], revision)
@@ -357,6 +377,26 @@ class Approvals(Case):
         voters[1].post("approvals/approve", **named)
         cancelled = voters[0].post("approvals/cancel", **named, reason="no")["cancelled_by"]
         self.assertEqual(cancelled, {"key": key, "name": "Zoë", "reason": "no"})
+
+    def test_a_past_request_of_groups_is_read_from_the_ledger(self):
+        voters = {name: self.caller(name, "--prefix", "past/") for name in ("acme", "bolt")}
+        groups = {name: [voter.get("caller")["key"]] for name, voter in voters.items()}
+        definition = json.loads((ROOT / "schemas/types/adjudication.json").read_text())
+        definition["approvers"] = {"need": 2, "groups": groups}
+        definition["states"]["used"]["lapse"]["after"] = "1ms"
+        command("schema", "register", "-", "--prefix", "past/", stdin=json.dumps(definition))
+        reader = voters["acme"]
+        self.assertEqual(reader.get("policies")["policies"][0]["groups"], groups)
+        self.assertTrue(reader.get("types")["types"][0]["newest"])
+        asked = self.one.post("approvals/request", policy="past", request={"action": {}})
+        for voter in voters.values():
+            voter.post("approvals/approve", id=asked["id"])
+        self.one.post("approvals/use", id=asked["id"])
+        self.until(lambda: reader.get("approvals", all=True)["count"] == 0, "its removal")
+        shown = reader.get("approval", id=asked["id"])
+        votes = [(one["group"], one["vote"]) for one in shown["approvers"]]
+        self.assertEqual((shown["end"], votes), ("used", [("acme", "yes"), ("bolt", "yes")]))
+        self.assertEqual(reader.get("approvals", history=True)["approvals"], [shown])
 
     def test_proposals_are_those_of_the_command(self):
         command("governance", "set-parameter", "reads_open=0")
