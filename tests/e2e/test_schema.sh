@@ -115,6 +115,8 @@ apm2 lease release rotated/r --key "$WORK/a.pem" >"$WORK/old" 2>&1
 code=$?
 ((code == 1)) || fail "the old key: exit $code"
 grep -q KEY_ROTATED_AWAY "$WORK/old" || fail "the old key: $(<"$WORK/old")"
+apm2 object put rotated/o 1 --key "$WORK/a.pem" >"$WORK/old" 2>&1
+grep -q 'key that has replaced' "$WORK/old" || fail "a put with the old key: $(<"$WORK/old")"
 apm2 lease release rotated/r --key "$WORK/b.pem" --lease-id "$grant" >/dev/null ||
     fail "the new key: exit $?"
 [[ $(apm2 key show "$WORK/a.pem" --json | jq -r '.actors[0].state') == rotated ]] ||

@@ -104,6 +104,35 @@ def several(rng, depth):
     return [{"type": "object", "properties": one, "required": ["a"]} for one in tagged]
 
 
+def model(rng):
+    """A branch as generators print it: mostly closed, and with a tag that need not be required."""
+    leaves = [{}, {"const": 0}, {"const": 1}, {"type": "string"}]
+    leaves += [{"type": "number", name: 1} for name in NUMBER_KEYWORDS]
+    names = rng.sample("abc", rng.randrange(1, 4))
+    branch = {
+        "type": "object",
+        "properties": {name: rng.choice(leaves) for name in names},
+        "required": [name for name in names if rng.random() < 0.4],
+        "additionalProperties": False,
+    }
+    if rng.random() < 0.1:
+        branch["patternProperties"] = {rng.choice("abc"): rng.choice(leaves)}
+    return {name: part for name, part in branch.items() if rng.random() < 0.9}
+
+
+def growing_union(rng):
+    """Two versions of a oneOf. The second has a further branch, or other fields in one."""
+    older = [model(rng) for _ in range(rng.choice([1, 2, 2, 3]))]
+    newer = copy.deepcopy(older)
+    if rng.random() < 0.3:
+        newer.append(model(rng))
+    else:
+        had, more = newer[0].get("properties", {}), model(rng).get("properties", {})
+        newer[0]["properties"] = more | had if rng.random() < 0.7 else had | more
+    rng.shuffle(newer)
+    return {"oneOf": older}, {"oneOf": newer}
+
+
 def patterned(rng, depth):
     return {name: inner(rng, depth) for name in rng.sample(["^a", "b", "^.$"], rng.randrange(3))}
 

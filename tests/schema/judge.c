@@ -42,6 +42,7 @@ static enum apm_err load(json_t *json, struct definition **ret_definition,
     if (json_is_string(json))
         return definition_load(json_string_value(json), NULL, ret_definition, ret_detail);
     struct schema_report report = schema_report_new();
+    report.is_lenient = true; /* JSON Schema allows keywords that have no effect */
     const enum apm_err err = definition_translate(&(struct definition_source){.name = "-"}, json,
                                                   &report, ret_definition, ret_detail);
 
@@ -77,6 +78,7 @@ static json_t *judge(const json_t *question)
     }
     check_round_trip(definition);
     const bool breaks = older != NULL && !definition_is_compatible(older, definition, &fault);
+    MUST(!breaks || !definition_is_compatible_in_rules_4(older, definition, NULL));
     json_t *answer = json_pack(
         "{s:o, s:o}", "refusals", judge_payloads(definition, json_object_get(question, "payloads")),
         "breaks", breaks ? json_string(schema_fault_text(&fault).text) : json_null());

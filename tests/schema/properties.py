@@ -5,6 +5,7 @@ SCHEMA_CASES is the number of random schemas for each property, and SCHEMA_SEED 
 """
 
 import collections
+import itertools
 import json
 import os
 import random
@@ -102,6 +103,24 @@ def compatible_versions_accept_older_values(judge, rng, counts):
         counts["older values"] += 1
 
 
+# With these, each field of generate.model is absent, or on each side of every constraint.
+MODEL_VALUES = [None] + [
+    {name: value for name, value in zip("abc", values, strict=True) if value is not None}
+    for values in itertools.product([None, 0, 1, 1.5, "x"], repeat=3)
+]
+
+
+def grown_unions_accept_older_values(judge, rng, counts):
+    """The first property establishes the verdicts on values, so the fast judge gives them here."""
+    older, newer = generate.growing_union(rng)
+    if judge.compare(older, newer)["breaks"] is not None:
+        return
+    counts["grown unions"] += 1
+    before, now = (judge.ask(one, MODEL_VALUES)["refusals"] for one in (older, newer))
+    for value, refused_before, refused_now in zip(MODEL_VALUES, before, now, strict=True):
+        assert refused_before or not refused_now, json.dumps([older, newer, value])
+
+
 def main():
     first = int(os.environ.get("SCHEMA_SEED", "0"))
     n_cases = int(os.environ.get("SCHEMA_CASES", "400"))
@@ -111,13 +130,14 @@ def main():
             try:
                 verdicts_agree(judge, random.Random(seed), counts)
                 compatible_versions_accept_older_values(judge, random.Random(seed), counts)
+                grown_unions_accept_older_values(judge, random.Random(seed), counts)
             except AssertionError as error:
                 print(f"SCHEMA_SEED={seed} SCHEMA_CASES=1: {error}")
                 return 1
             if (seed - first + 1) % 10000 == 0:
                 print(f"{seed - first + 1} of {n_cases}", flush=True)
     print(f"{n_cases} schemas and pairs:", ", ".join(f"{n} {what}" for what, n in counts.items()))
-    expected = ("accepted", "refused", "compatible", "incompatible", "older values")
+    expected = ("accepted", "refused", "compatible", "incompatible", "older values", "grown unions")
     return 0 if n_cases < 100 or all(counts[what] > n_cases // 10 for what in expected) else 1
 
 

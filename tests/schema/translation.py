@@ -101,9 +101,10 @@ class Translation(unittest.TestCase):
         self.assertEqual(places, {"#.requird", "#.d"} | below)
 
     def test_unbounded_input_is_refused_at_its_place(self) -> None:
-        self.refusal(field({"$ref": "#"}), r"properties\.v\.\$ref: # is a cyclic")
+        nested = field({"$ref": "#"}) | {"type": "object"}
+        self.refusal(nested, r"properties\.v\.\$ref: # is a cyclic")
         self.save({"$ref": "s.json"}, "t.json")
-        self.refusal(field({"$ref": "t.json"}), "cyclic")
+        self.refusal(field({"$ref": "t.json"}) | {"type": "object"}, "cyclic")
         self.refusal(doubling(30), r"#/\$defs/\d+.*expand to more than")
         self.refusal(field({"pattern": "a[ab]{30}$"}), r"v\.pattern: .*too many states")
         self.refusal(field({"pattern": "((a{99}){99}){99}"}), r"v\.pattern: .*too many states")
@@ -118,7 +119,23 @@ class Translation(unittest.TestCase):
             common = {"type": "object", "required": ["v"]}
             return {"oneOf": [common | field({"const": tag}) for tag in tags]}
 
+        def models(*fields: str) -> object:
+            """As pydantic prints tags with defaults. Each branch requires its first field."""
+            common = {"type": "object", "additionalProperties": False}
+            branches = [
+                {
+                    "properties": {"kind": {"const": i}} | dict.fromkeys(names, True),
+                    "required": list(names[:1]),
+                }
+                for i, names in enumerate(fields)
+            ]
+            return {"oneOf": [common | branch for branch in branches]}
+
         for narrow, wide in (
+            (models("a", "b"), models("am", "b")),
+            (models("a", "b"), models("a", "b", "c")),
+            (models("a", "a", ""), models("am", "am", "")),
+            (models(*["abcdefgh"] * 24), models(*["abcdefghm"] * 24)),
             (tagged("ab"), tagged("cab")),
             ({"pattern": r"^ENG-\d{3}$"}, {"pattern": r"^(ENG|OPS)-\d+$"}),
             ({"type": "string"}, {"anyOf": [{"type": "integer"}, {"type": "string"}]}),
@@ -126,6 +143,86 @@ class Translation(unittest.TestCase):
             older, newer = self.save(field(narrow), "a.json"), self.save(field(wide), "b.json")
             self.check(0, newer, "--against", older)
             self.check(1, older, "--against", newer)
+
+    def test_dropped_constraints_are_errors(self) -> None:
+        slips = {
+            "maxValue: 9": "`maximum`",
+            "value_min: 9": "`minimum`",
+            "type: array, maxCount: 9": "`maxItems`",
+            "MAX_LENGTH: 9": "`maxLength`",
+            "le: 9": "`maximum`",
+            "gt: 9": "`exclusiveMinimum`",
+            "one_of: [{}]": "`oneOf`",
+            "allowed_values: [1]": "`enum`",
+            "dependentRequierd: {}": "`dependentRequired`",
+            "$Ref: a": "`$ref`",
+            "maximum:10": "a space",
+            "type:string": "a space",
+            "maximum: 1,000": "commas",
+            "minContains: 1": "`contains`",
+            "then: {}": "`if`",
+            "exclusiveMaximum: true": "the bound",
+            "title: {type: string}": "`properties`",
+        }
+        lines = [f"  f{i}: {{items: {{not: {{{slip}}}}}}}\n" for i, slip in enumerate(slips)]
+        causes = self.check(64, self.save("properties:\n" + "".join(lines), "s.yaml"))["causes"]
+        by_field = {cause.split(".")[2]: cause for cause in causes}
+        for i, advice in enumerate(slips.values()):
+            self.assertIn(advice, by_field[f"f{i}"])
+        self.refusal({"title": "T", "Properties": {}}, "write `properties`")
+        self.refusal(MONEY | field({"$ref": "#/definitions/Fee", "maximum": 9}), "into `allOf`")
+
+    def test_annotations_pass(self) -> None:
+        names = """example enumNames enumDescriptions x-maximum x-nullable javaType tsType unit id
+            propertyOrder errorMessage discriminator xml externalDocs contentEncoding meta:enum
+            markdownDescription ui:widget minVersion admin billable self $dynamicAnchor"""
+        for value in (1, "text", ["a"], {"a": "b"}):
+            self.check(0, self.save(field(dict.fromkeys(names.split(), value))))
+
+    def test_schemas_that_accept_anything(self) -> None:
+        anything = {"v": {"a": [1.5, None, {"b": [True, "c"]}]}}
+        for schema in (True, {}, {"title": "T"}, {"description": "D", "x-a": 1}, MONEY):
+            self.verdicts(self.save(schema), anything)
+        self.refusal({"title": "T", "cents": 5}, "cents")
+
+        any_value, any_map = {"$ref": "#/$defs/value"}, {"$ref": "#/$defs/map"}
+        scalar = {"type": ["string", "number", "boolean", "null"]}
+        branches = [scalar, {"type": "array", "items": any_value}, any_map]
+
+        def recursive(value: object) -> object:
+            members = {"propertyNames": {"type": "string"}, "additionalProperties": any_value}
+            return field(any_map) | {"$defs": {"value": value, "map": members | {"type": "object"}}}
+
+        for value in ({"anyOf": branches}, {"oneOf": branches}, {"items": any_value}):
+            self.verdicts(self.save(recursive(value)), anything, {"v": 1})
+        self.refusal(recursive({"anyOf": branches[1:]}), "cyclic|2 places")
+        self.refusal(recursive({"oneOf": [*branches, {"type": "integer"}]}), "cyclic|2 places")
+        self.refusal(recursive({"items": any_value, "maxItems": 3}), "cyclic")
+        self.refusal(recursive({"anyOf": [any_value]}), "cyclic")
+
+    def test_scalars_of_yaml(self) -> None:
+        text = "0o644, 0x1F, +12, -.5, 1., 1e3, ~, Null, TRUE, no, 0o8, 1_0, 010, '.inf'"
+        values = [420, 31, 12, -0.5, 1, 1000, None, None, True, "no", "0o8", "1_0", "010", ".inf"]
+        self.verdicts(self.save(f"const: {{v: [{text}]}}", "s.yaml"), {"v": values})
+
+    def test_flaws_of_copied_yaml_are_named(self) -> None:
+        for text, cause in {
+            "Try this:\n\n```yaml\ntype: object\n```\n": "Markdown fence",
+            "properties:\n\u00a0 v: {}": "line 2 .*no-break",
+            "type:\u00a0object": "line 1 .*no-break",
+            "required: [a,\u202fb]": "no-break",
+            "required: [a\u200b]": "zero-width",
+            "required: [\u201ca\u201d]": "typographic quotes",
+            "properties:\n\tv: {}": "line 2.*tab",
+            "maximum: -.inf": "Infinity",
+            "type: object\nmaximum:10\n\n": "line 2.*a space after",
+            "const: .NaN": "NaN",
+            "maximum: Infinity": 'the text "Infinity"',
+        }.items():
+            self.refusal(text, cause, "s.yaml")
+        self.save("const: .inf", "part.yaml")
+        self.refusal(field({"$ref": "part.yaml"}), r"part\.yaml: line 1 .*Infinity")
+        self.check(0, self.save("description: Note:\u00a0a\nrequired: [a\u00a0b]", "s.yaml"))
 
 
 if __name__ == "__main__":

@@ -32,6 +32,8 @@ static void say_range(const struct conf_setting *setting, struct buf *why)
     conf_number_print(setting, setting->min, why);
     buf_text(why, " to ");
     conf_number_print(setting, setting->max, why);
+    if (setting->words != NULL)
+        buf_printf(why, ", or %s", setting->words);
 }
 
 static const char *form_of(enum conf_type type)
@@ -57,6 +59,10 @@ static bool parse_number(const struct conf_setting *setting, const char *text,
                          struct conf_value *ret_value, struct buf *why)
 {
     uint64_t number = 0;
+    if (setting->words != NULL && strcasecmp(text, setting->words) == 0) {
+        *ret_value = (struct conf_value){.number = UINT64_MAX};
+        return true;
+    }
     if (!quantity_read(text, units_of(setting), &number)) {
         const char *flaw = quantity_flaw(text, units_of(setting));
         buf_printf(why, "is not %s%s%s; ", form_of(setting->type), flaw != NULL ? ": " : "",
@@ -172,7 +178,10 @@ void conf_value_print(const struct conf_setting *setting, const struct conf_valu
     case CONF_u64:
     case CONF_duration:
     case CONF_size:
-        conf_number_print(setting, value->number, ret_text);
+        if (setting->words != NULL && value->number == UINT64_MAX)
+            buf_text(ret_text, setting->words);
+        else
+            conf_number_print(setting, value->number, ret_text);
         break;
     case CONF_bool:
         print_word("false|true", value->number, ret_text);

@@ -1,6 +1,7 @@
 #include "common/platform/conf/conf_yaml.h"
 #include "common/platform/conf/conf.h"
 #include "common/platform/os/text_file.h"
+#include "common/platform/os/text_flaw.h"
 
 #include <yaml.h>
 
@@ -105,14 +106,6 @@ static enum apm_err on_event(struct place *place, const yaml_event_t *event)
     }
 }
 
-/* Text that was copied from a web page has them, and YAML takes them for letters. */
-static void note_no_break_spaces(const struct buf *content, struct buf *message)
-{
-    if (strstr(buf_str(content), "\xc2\xa0") != NULL) {
-        buf_text(message, "; the file has no-break spaces: replace them by plain ones");
-    }
-}
-
 static enum apm_err read_events(yaml_parser_t *parser, struct place *place)
 {
     enum apm_err err = APM_OK;
@@ -128,13 +121,13 @@ static enum apm_err read_events(yaml_parser_t *parser, struct place *place)
     return err;
 }
 
-/* libyaml only says that it found a character that cannot start any token. Lines count from 0. */
-static void note_tab(const char *text, size_t line, struct buf *message)
+static void note_flaw(const yaml_parser_t *parser, struct span text, struct buf *message)
 {
-    for (; line > 0 && *text != 0; text++)
-        line -= *text == '\n';
-    if (text[strcspn(text, "\t\n")] == '\t')
-        buf_text(message, "; this line has a tab, and YAML needs spaces");
+    const size_t line = parser->error != YAML_NO_ERROR ? parser->problem_mark.line : SIZE_MAX;
+    const char *flaw = text_flaw_of_yaml(text, line);
+
+    if (flaw != NULL)
+        buf_printf(message, "; %s", flaw);
 }
 
 enum apm_err conf_yaml_read(const char *path, const struct conf_sink *sink, struct buf *message)
@@ -153,10 +146,8 @@ enum apm_err conf_yaml_read(const char *path, const struct conf_sink *sink, stru
         yaml_parser_set_input_string(&parser, (const uint8_t *)buf_str(&content), content.size);
         err = read_events(&parser, &place);
         if (err != APM_OK) {
-            note_no_break_spaces(&content, message);
+            note_flaw(&parser, buf_span(&content), message);
         }
-        if (parser.error != YAML_NO_ERROR)
-            note_tab(buf_str(&content), parser.problem_mark.line, message);
         yaml_parser_delete(&parser);
     } else {
         err = refuse(&place, 0, "out of memory");

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "common/platform/os/text_file.h"
+#include "common/platform/os/text_flaw.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/text.h"
 
@@ -48,29 +49,95 @@ static bool has_text_around(struct span text, const char *error)
             !has(error, "near '}'") && !has(error, "near ']'") && !has(error, "near ','"));
 }
 
+#define NOT_FINITE "JSON has no NaN or Infinity; write null or a string instead"
+#define CONSTANTS "JSON's constants are true, false and null"
+
 /* jansson's text ends with the token at which it stopped: "invalid token near '/'". */
-static const char *likely_cause(struct span text, const char *error)
+static const struct {
+    const char *part, *advice;
+} causes[] = {
+    {"near '`'", "remove the Markdown fence"},
+    {"near '/'", "JSON has no comments"},
+    {"near '#'", "JSON has no comments"},
+    {"near '''", "strings need plain double quotes"},
+    {"near 'NaN'", NOT_FINITE},
+    {"near 'nan'", NOT_FINITE},
+    {"near 'Infinity'", NOT_FINITE},
+    {"near 'Inf'", NOT_FINITE},
+    {"near 'inf'", NOT_FINITE},
+    {"near 'True'", CONSTANTS},
+    {"near 'TRUE'", CONSTANTS},
+    {"near 'False'", CONSTANTS},
+    {"near 'FALSE'", CONSTANTS},
+    {"near 'None'", CONSTANTS},
+    {"near 'NULL'", CONSTANTS},
+    {"near 'undefined'", CONSTANTS},
+    {"near '\u2212'", "replace the typographic minus by a plain one"},
+    {"near '\u2013'", "replace the typographic dash by a plain minus"},
+    {"near '\\'", "remove the backslash outside a string; the text may be escaped twice"},
+    {"near '$'", "a variable was not filled in"},
+    {"string or '}' expected near '}'", "remove the comma before the bracket"},
+    {"unexpected token near ']'", "remove the comma before the bracket"},
+    {"unexpected newline",
+     "a string is not closed, or a mail program or editor has wrapped its line"},
+    {"invalid escape", "write a backslash in a string as \\\\"},
+    {"control character", "within a string, write a tab as \\t and a line end as \\n"},
+    {"too big", "an integer has at most 64 bits with its sign; write a larger one as a string"},
+};
+
+static bool continues_with(struct span text, const json_error_t *error, const char *word)
 {
+    const size_t at = (size_t)error->position, size = strlen(word);
+
+    return at <= text.size && size <= text.size - at &&
+           strncasecmp((const char *)text.data + at, word, size) == 0;
+}
+
+/* The cause if the token is made of ordinary characters, but stands within an object or array. */
+static const char *cause_by_grammar(const char *error, char first)
+{
+    const bool is_digit = first >= '0' && first <= '9';
+    const bool is_letter = text_lower(first) >= 'a' && text_lower(first) <= 'z';
+
+    if (has(error, "string or '}' expected"))
+        return is_letter || is_digit ? "a name needs double quotes, which a shell may have "
+                                       "removed, and a number has no commas"
+                                     : NULL;
+    if (has(error, "near 'x") || first == '_' ||
+        (has(error, "invalid token") && (is_digit || first == '+' || first == '-' || first == '.')))
+        return "numbers are written like -12, 0.5 or 1e6, and strings need double quotes";
+    if (has(error, "invalid token") && is_letter)
+        return "a string needs double quotes";
+    return has(error, "'}' expected") || has(error, "']' expected")
+               ? "a comma or a bracket is missing, or a quote within a string lacks its backslash"
+               : NULL;
+}
+
+/* NULL: there is nothing to add to jansson's words. */
+static const char *likely_cause(struct span text, const json_error_t *error)
+{
+    const char *near = strstr(error->text, " near '");
+    const char *token = near != NULL ? near + strlen(" near '") : "";
+    const struct span rest = span_of(token, strlen(token));
+    const char *const flaws[] = {text_flaw_of_markup(text), text_flaw_of_space(rest),
+                                 text_flaw_of_quote(rest)};
+
     if (memmem(text.data, text.size, "-----BEGIN ", strlen("-----BEGIN ")) != NULL)
-        return "; this looks like a PEM file";
-    if (has(error, "near '`'"))
-        return "; remove the Markdown fence";
-    if (has(error, "near '/'") || has(error, "near '#'"))
-        return "; JSON has no comments";
-    if (has(error, "near '''") || has(error, "near '\xe2\x80\x9c") ||
-        has(error, "near '\xe2\x80\x9d") || has(error, "near '\xe2\x80\x9e"))
-        return "; strings need plain double quotes";
-    if (has(error, "near '\xc2\xa0"))
-        return "; replace the no-break spaces by plain ones";
-    if (has(error, "string or '}' expected near '}'") || has(error, "unexpected token near ']'"))
-        return "; remove the comma before the bracket";
-    if (has(error, "unexpected newline"))
-        return "; a string is not closed, or a mail program or editor has wrapped its line";
-    if (has_text_around(text, error))
-        return "; remove any text around the JSON, such as a mail's greeting or \"> \" quoting";
-    return has(error, "end of file") && !has(error, "end of file expected")
-               ? "; the text is cut off"
-               : "";
+        return "this looks like a PEM file";
+    for (size_t i = 0; i < N_ELEMENTS(flaws); i++)
+        if (flaws[i] != NULL)
+            return flaws[i];
+    if (strspn(token, "+-.") == 1 &&
+        (continues_with(text, error, "inf") || continues_with(text, error, "nan")))
+        return NOT_FINITE;
+    for (size_t i = 0; i < N_ELEMENTS(causes); i++)
+        if (has(error->text, causes[i].part))
+            return causes[i].advice;
+    if (has_text_around(text, error->text))
+        return "remove any text around the JSON, such as a mail's greeting or \"> \" quoting";
+    if (json_error_code(error) == json_error_premature_end_of_input)
+        return "the text is cut off";
+    return cause_by_grammar(error->text, token[0]);
 }
 
 static enum apm_err refuse(struct span text, uint64_t first_line, const json_error_t *error,
@@ -79,10 +146,11 @@ static enum apm_err refuse(struct span text, uint64_t first_line, const json_err
     const char *near = strstr(error->text, " near ");
     bool is_quoted = near != NULL && json_error_code(error) != json_error_duplicate_key;
     int size = is_quoted ? (int)(near - error->text) : (int)strlen(error->text);
+    const char *cause = likely_cause(text, error);
 
-    return explain(detail, APM_ERR_BAD_INPUT, "not JSON: line %" PRIu64 ", column %d: %.*s%s",
+    return explain(detail, APM_ERR_BAD_INPUT, "not JSON: line %" PRIu64 ", column %d: %.*s%s%s",
                    first_line + (uint64_t)(error->line > 0 ? error->line - 1 : 0), error->column,
-                   size, error->text, likely_cause(text, error->text));
+                   size, error->text, cause != NULL ? "; " : "", cause != NULL ? cause : "");
 }
 
 static enum apm_err load(struct span text, uint64_t first_line, unsigned allowed, json_t **ret_json,
@@ -128,6 +196,14 @@ enum apm_err json_input_file(const char *path, size_t size_max, unsigned allowed
     err = json_input_parse(buf_span(&text), allowed, ret_json, &detail);
     buf_release(&text);
     return err == APM_OK ? APM_OK : explain(ret_detail, err, "%s: %s", path, detail.text);
+}
+
+bool json_input_is_pasted(const char *argument)
+{
+    const struct span text = span_of(argument, strlen(argument));
+
+    return strchr(argument, '{') != NULL &&
+           (text_flaw_of_markup(text) != NULL || text_flaw_of_space(text) != NULL);
 }
 
 bool json_input_explain(struct span part, uint64_t first_line, struct error_detail *ret_detail)

@@ -29,4 +29,7 @@ WARN_UNUSED enum apm_err json_input_file(const char *path, size_t size_max, unsi
 /* For a part of a file that begins on this line. False: the part is JSON, and *ret_detail stays. */
 bool json_input_explain(struct span part, uint64_t first_line, struct error_detail *ret_detail);
 
+/* Is this argument JSON behind a Markdown fence or a strange space, rather than a file's name? */
+bool json_input_is_pasted(const char *argument);
+
 #endif

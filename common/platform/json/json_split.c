@@ -1,5 +1,6 @@
 #include "common/platform/json/json_split.h"
 
+#include "common/platform/os/text_flaw.h"
 #include "common/pure/base/text.h"
 
 struct json_split json_split_begin(struct span text)
@@ -101,6 +102,11 @@ static const char *flaw_of(const struct json_split *split)
         return NULL;
     if (split->rest.size == 0)
         return "the array has no closing ']'; the text is cut off";
+    if (text_flaw_of_space(split->rest) != NULL)
+        return text_flaw_of_space(split->rest);
+    if (split->place == JSON_SPLIT_AFTER_ITEM &&
+        (split->rest.data[0] == '/' || split->rest.data[0] == '#'))
+        return "JSON has no comments";
     if (split->place == JSON_SPLIT_AFTER_ITEM)
         return "',' or ']' expected after an item of the array";
     return split->rest.data[0] == ']' ? "remove the comma before ']'" : NULL;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <yaml.h>
 
+#include "common/platform/os/text_flaw.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/base/must.h"
 
@@ -15,6 +16,7 @@
 #define VALUE_BYTES 16u
 
 struct input {
+    struct span text;
     yaml_parser_t parser;
     yaml_event_t event;
     json_t *anchors; /* by name: [value, bytes] */
@@ -22,25 +24,45 @@ struct input {
     uint32_t depth;
     enum apm_err err;
     struct error_detail *detail;
+    struct error_detail doubt;
+    bool is_prose; /* the present value is a description or the like */
 };
 
 static json_t *refuse(struct input *input, enum apm_err err, const char *why)
 {
     if (input->err == APM_OK)
-        input->err = explain(input->detail, err, "line %zu of the YAML: %s",
-                             input->event.start_mark.line + 1, why);
+        input->err = explain(input->detail, err, "line %zu of the YAML: %s%s%s",
+                             input->event.start_mark.line + 1, why,
+                             input->doubt.text[0] != 0 ? "; " : "", input->doubt.text);
     return NULL;
+}
+
+static void refuse_syntax(struct input *input)
+{
+    const yaml_parser_t *parser = &input->parser;
+    /* libyaml notices a key without a colon only when it has reached the next token. */
+    const bool is_in_key = parser->context != NULL && strstr(parser->context, "simple key") != NULL;
+    size_t line = is_in_key ? parser->context_mark.line : parser->problem_mark.line;
+
+    /* For a control character, libyaml has only the offset. */
+    for (size_t i = 0;
+         parser->error == YAML_READER_ERROR && i < parser->problem_offset && i < input->text.size;
+         i++)
+        line += input->text.data[i] == '\n';
+    const char *flaw = text_flaw_of_yaml(input->text, line);
+    input->err =
+        explain(input->detail, APM_ERR_BAD_INPUT, "not JSON or YAML: line %zu: %s; %s", line + 1,
+                parser->problem != NULL ? parser->problem : "unreadable",
+                flaw != NULL ? flaw
+                             : "YAML is indented with spaces, has a space after each key's colon, "
+                               "and needs quotes for a text that has : or # or begins with * or {");
 }
 
 static bool advance(struct input *input)
 {
     yaml_event_delete(&input->event);
     if (input->err == APM_OK && yaml_parser_parse(&input->parser, &input->event) == 0)
-        input->err = explain(input->detail, APM_ERR_BAD_INPUT,
-                             "not JSON or YAML: line %zu: %s; YAML is indented with spaces, and a "
-                             "text with : or # needs quotes",
-                             input->parser.problem_mark.line + 1,
-                             input->parser.problem != NULL ? input->parser.problem : "unreadable");
+        refuse_syntax(input);
     return input->err == APM_OK;
 }
 
@@ -49,21 +71,66 @@ static bool is_one_of(const char *text, const char *lower, const char *capital, 
     return strcmp(text, lower) == 0 || strcmp(text, capital) == 0 || strcmp(text, upper) == 0;
 }
 
+/* The digits after 0o or 0x. More than 64 bits are a key, a digest or an address, and stay text. */
+static json_t *number_in_base(const char *digits, int base)
+{
+    const size_t size = strspn(digits, base == 8 ? "01234567" : "0123456789abcdefABCDEF");
+
+    if (size == 0 || digits[size] != 0)
+        return NULL;
+    errno = 0;
+    const unsigned long long whole = strtoull(digits, NULL, base);
+    if (errno != 0)
+        return NULL;
+    return whole <= INT64_MAX ? json_integer((json_int_t)whole) : json_real((double)whole);
+}
+
 /* NULL: it is no number. The versions of YAML disagree on 010, which therefore stays text. */
 static json_t *number_of(const char *text)
 {
-    const bool is_hex = strncmp(text, "0x", 2) == 0;
     char *end = NULL;
 
-    if (!is_hex && (text[strspn(text, "0123456789+-.eE")] != 0 ||
-                    (text[0] == '0' && text[1] >= '0' && text[1] <= '9')))
+    if (text[0] == '0' && (text[1] == 'o' || text[1] == 'x'))
+        return number_in_base(text + 2, text[1] == 'o' ? 8 : 16);
+    if (text[strspn(text, "0123456789+-.eE")] != 0 ||
+        (text[0] == '0' && text[1] >= '0' && text[1] <= '9'))
         return NULL;
     errno = 0;
-    const long long whole = strtoll(text, &end, is_hex ? 16 : 10);
+    const long long whole = strtoll(text, &end, 10);
     if (*end == 0 && errno == 0)
         return json_integer(whole);
     const double real = strtod(text, &end);
-    return *end == 0 && !is_hex && isfinite(real) ? json_real(real) : NULL;
+    return *end == 0 && isfinite(real) ? json_real(real) : NULL;
+}
+
+/* Why a scalar without quotes is hardly meant as this text; NULL: it may well be. */
+static const char *doubt_about(const char *text)
+{
+    const char *magnitude = text + (text[0] == '-' || text[0] == '+');
+    const size_t size = strlen(text);
+    const char *flaw = text_flaw_of_quote(span_of(text, size));
+
+    if (is_one_of(magnitude, ".inf", ".Inf", ".INF") || is_one_of(text, ".nan", ".NaN", ".NAN"))
+        return "JSON has no NaN or Infinity (.nan, .inf); leave it out, or put a text in quotes";
+    /* A strange space matters only where YAML would have skipped a plain one. */
+    for (size_t i = 0; i < size && flaw == NULL; i++) {
+        const bool is_last = i + ((uint8_t)text[i] >= 0xe0 ? 3 : 2) == size;
+        if (i == 0 || is_last || text[i - 1] == ':' || text + i == magnitude)
+            flaw = text_flaw_of_space(span_of(text + i, size - i));
+    }
+    return flaw;
+}
+
+static void note_doubt(struct input *input)
+{
+    const yaml_event_t *event = &input->event;
+
+    if (input->doubt.text[0] != 0 || event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE)
+        return;
+    const char *doubt = doubt_about((const char *)event->data.scalar.value);
+    if (doubt != NULL)
+        (void)explain(&input->doubt, APM_OK, "line %zu of the YAML: %s", event->start_mark.line + 1,
+                      doubt);
 }
 
 static json_t *read_scalar(struct input *input)
@@ -83,6 +150,8 @@ static json_t *read_scalar(struct input *input)
         if (is_one_of(text, "true", "True", "TRUE") || is_one_of(text, "false", "False", "FALSE"))
             return json_boolean(strlen(text) == strlen("true"));
         number = number_of(text);
+        if (!input->is_prose)
+            note_doubt(input);
     }
     return number != NULL ? number : json_stringn_nocheck(text, input->event.data.scalar.length);
 }
@@ -116,7 +185,8 @@ static void read_member(struct input *input, json_t *mapping, json_t **merged)
 {
     if (input->event.type != YAML_SCALAR_EVENT ||
         strlen((const char *)input->event.data.scalar.value) != input->event.data.scalar.length) {
-        (void)refuse(input, APM_ERR_BAD_INPUT, "a key must be plain text");
+        (void)refuse(input, APM_ERR_BAD_INPUT,
+                     "a key must be plain text; is a template's {{ }} not filled in?");
         return;
     }
     json_t *key = json_string_nocheck((const char *)input->event.data.scalar.value);
@@ -125,6 +195,10 @@ static void read_member(struct input *input, json_t *mapping, json_t **merged)
         strcmp(name, "<<") == 0 && input->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
 
     input->n_bytes += strlen(name);
+    input->is_prose = strcmp(name, "description") == 0 || strcmp(name, "title") == 0 ||
+                      strcmp(name, "summary") == 0 || strcmp(name, "example") == 0 ||
+                      strcmp(name, "$comment") == 0;
+    note_doubt(input);
     if (merges ? *merged != NULL : json_object_get(mapping, name) != NULL)
         (void)refuse(input, APM_ERR_BAD_INPUT, "this key is given twice");
     else if (advance(input) && merges)
@@ -180,7 +254,7 @@ static json_t *read_value(struct input *input)
 
 enum apm_err yaml_input_parse(struct span text, json_t **ret_json, struct error_detail *ret_detail)
 {
-    struct input input = {.anchors = json_object(), .detail = ret_detail};
+    struct input input = {.text = text, .anchors = json_object(), .detail = ret_detail};
     json_t *json = json_null();
 
     MUST(yaml_parser_initialize(&input.parser) != 0);
@@ -198,9 +272,12 @@ enum apm_err yaml_input_parse(struct span text, json_t **ret_json, struct error_
     yaml_event_delete(&input.event);
     yaml_parser_delete(&input.parser);
     json_decref(input.anchors);
-    if (input.err == APM_OK)
-        *ret_json = json;
-    else
+    if (input.err != APM_OK) {
         json_decref(json);
-    return input.err;
+        return input.err;
+    }
+    /* Text with a fence can be one long scalar. */
+    const char *markup = json_is_string(json) ? text_flaw_of_markup(text) : NULL;
+    *ret_json = json;
+    return explain(ret_detail, APM_OK, "%s", markup != NULL ? markup : input.doubt.text);
 }

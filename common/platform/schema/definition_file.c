@@ -34,13 +34,37 @@ static char *path_of(const char *name)
     return mem_printf("%.*s", (int)(strlen(name) - strlen(fragment_of(name))), name);
 }
 
+static bool is_usual_annotation(const char *name)
+{
+    static const char *const names[] = {"id", "version", "format", "example", "externalDocs"};
+
+    for (size_t i = 0; i < N_ELEMENTS(names); i++)
+        if (strcmp(name, names[i]) == 0)
+            return true;
+    return strncmp(name, "x-", 2) == 0;
+}
+
+/* A schema without constraints has to be told from a file of data that was given by mistake. A
+ * misspelt keyword counts, so that the translation refuses it with a suggestion. */
+static bool has_only_keywords(json_t *file)
+{
+    for (void *at = json_object_iter(file); at != NULL; at = json_object_iter_next(file, at)) {
+        const char *name = json_object_iter_key(at);
+        if (keyword_role(name) == KEYWORD_UNKNOWN && !is_usual_annotation(name) &&
+            keyword_meant(name) == NULL)
+            return false;
+    }
+    return true;
+}
+
 static bool is_bare_schema(json_t *file)
 {
     const char *type = value_json_word(json_object_get(file, "type"));
 
     return !has(file, "steps") && !has(file, "states") &&
            (has(file, "$ref") || schema_count_checks(file) > (type != NULL) ||
-            (type != NULL && (has(file, "$schema") || strcmp(type, "object") == 0)));
+            has(file, "$schema") || has(file, "$id") || has(file, "if") ||
+            (type != NULL ? strcmp(type, "object") == 0 : has_only_keywords(file)));
 }
 
 static json_t *type_around(const struct definition_source *source,
@@ -124,6 +148,20 @@ static struct definition *as_it_is(const json_t *file, const struct definition_o
     return NULL;
 }
 
+static void note_if_unchecked(const json_t *document, const struct schema_report *report)
+{
+    const char *name;
+    json_t *step;
+
+    json_object_foreach(json_object_get(document, "steps"), name, step)
+    {
+        if (has(step, "payload") && schema_count_checks(json_object_get(step, "payload")) == 0)
+            schema_report_note(report, "",
+                               "the schema accepts every payload; to use a schema within the file, "
+                               "write FILE#/PATH");
+    }
+}
+
 static enum apm_err translate(const struct definition_source *source, json_t *file,
                               const struct schema_report *report,
                               struct definition **ret_definition)
@@ -134,6 +172,8 @@ static enum apm_err translate(const struct definition_source *source, json_t *fi
     struct error_detail why = {""};
 
     schema_translate(document, path, file, report);
+    if (is_bare)
+        note_if_unchecked(document, report);
     const enum apm_err err = compile_small(document, source->options, report, ret_definition, &why);
     if (err != APM_OK)
         schema_report_refuse(report, why.text);
@@ -149,7 +189,7 @@ enum apm_err definition_translate(const struct definition_source *source, json_t
 {
     const bool is_whole = fragment_of(source->name)[0] == 0;
 
-    if (!json_is_object(file))
+    if (!json_is_object(file) && !json_is_true(file))
         return definition_of_json(file, NULL, ret_definition, ret_detail);
     if (is_whole && (has(file, "openapi") || has(file, "asyncapi") || has(file, "swagger")))
         return explain(ret_detail, APM_ERR_BAD_INPUT,
@@ -191,6 +231,25 @@ static enum apm_err read_source(const char *source, struct buf *ret_text,
                    source);
 }
 
+/* `detail` comes with the YAML reader's doubt, if any. That is the likely cause of every refusal.
+ */
+static enum apm_err translate_doubted(const struct definition_source *source, json_t *file,
+                                      const struct schema_report *report,
+                                      struct definition **ret_definition,
+                                      struct error_detail *detail)
+{
+    const struct error_detail doubt = *detail;
+
+    if (doubt.text[0] == 0)
+        return definition_translate(source, file, report, ret_definition, detail);
+    schema_report_mistake(report, "", doubt.text);
+    if (report->is_lenient &&
+        definition_translate(source, file, report, ret_definition, detail) == APM_OK)
+        return APM_OK;
+    schema_report_refuse(report, doubt.text);
+    return explain(detail, APM_ERR_BAD_INPUT, "%s", doubt.text);
+}
+
 enum apm_err definition_import(const struct definition_source *source,
                                const struct schema_report *report,
                                struct definition **ret_definition, struct error_detail *ret_detail)
@@ -208,7 +267,7 @@ enum apm_err definition_import(const struct definition_source *source,
         buf_release(&text);
     }
     if (err == APM_OK)
-        err = definition_translate(source, file, report, ret_definition, &why);
+        err = translate_doubted(source, file, report, ret_definition, &why);
     json_decref(file);
     free(path);
     if (err == APM_OK || why.text[0] == 0)

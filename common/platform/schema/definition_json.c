@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/pure/base/ssh_key.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/schema/value_json.h"
 #include "common/pure/base/limits.h"
@@ -80,16 +81,56 @@ static bool convert_durations(json_t *document, struct schema_fault *fault)
     return true;
 }
 
-static void convert_keys(json_t *document)
+static void convert_key_list(json_t *keys)
 {
-    json_t *keys = json_object_get(json_object_get(document, "approvers"), "keys");
-
     for (size_t i = 0; i < json_array_size(keys); i++) {
         const char *text = value_json_word(json_array_get(keys, i));
         struct key key;
-        if (text != NULL && text_hex_read(text, sizeof(key.b), key.b))
+        if (text != NULL && (text_hex_read(text, sizeof(key.b), key.b) ||
+                             ssh_key_read(span_of(text, strlen(text)), &key) == SSH_KEY_OK))
             MUST(json_array_set_new(keys, i, json_of_hex(key.b, sizeof(key.b))) == 0);
     }
+}
+
+static void convert_keys(json_t *document)
+{
+    const json_t *approvers = json_object_get(document, "approvers");
+    const char *name;
+    json_t *keys;
+
+    convert_key_list(json_object_get(approvers, "keys"));
+    json_object_foreach(json_object_get(approvers, "groups"), name, keys)
+    {
+        convert_key_list(keys);
+    }
+}
+
+static void add_key(json_t *lists, const char *name, const struct key *key, bool is_sorted)
+{
+    if (json_object_get(lists, name) == NULL)
+        MUST(json_object_set_new(lists, name, json_array()) == 0);
+    json_t *list = json_object_get(lists, name), *hex = json_of_hex(key->b, sizeof(key->b));
+    size_t at = json_array_size(list);
+
+    while (is_sorted && at > 0 &&
+           strcmp(json_string_value(json_array_get(list, at - 1)), json_string_value(hex)) > 0)
+        at--;
+    MUST(json_array_insert_new(list, at, hex) == 0);
+}
+
+static void replace_keys(json_t *approvers, const struct definition_options *options)
+{
+    json_t *lists = approvers;
+
+    (void)json_object_del(approvers, "keys");
+    (void)json_object_del(approvers, "groups");
+    if (options->groups != NULL) {
+        lists = json_object();
+        MUST(json_object_set_new(approvers, "groups", lists) == 0);
+    }
+    for (uint32_t i = 0; i < options->n_approvers; i++)
+        add_key(lists, options->groups != NULL ? options->groups[i].text : "keys",
+                &options->approvers[i], options->sorts_approvers);
 }
 
 static void set_approvers(json_t *document, const struct definition_options *options)
@@ -103,10 +144,7 @@ static void set_approvers(json_t *document, const struct definition_options *opt
     if (options->need > 0)
         MUST(json_object_set_new(approvers, "need", json_integer(options->need)) == 0);
     if (options->n_approvers > 0)
-        MUST(json_object_set_new(approvers, "keys", json_array()) == 0);
-    for (uint32_t i = 0; i < options->n_approvers; i++)
-        MUST(json_array_append_new(json_object_get(approvers, "keys"),
-                                   json_of_hex(options->approvers[i].b, sizeof(struct key))) == 0);
+        replace_keys(approvers, options);
 }
 
 /* False: no step needs approval. */

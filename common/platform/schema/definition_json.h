@@ -11,14 +11,17 @@
 
 #include "common/platform/os/buf.h"
 #include "common/platform/os/explain.h"
+#include "common/pure/event/joint.h"
 #include "common/pure/schema/definition.h"
 
 /* What a command line fills in. Zero leaves the file as it is. */
 struct definition_options {
     const struct key *approvers; /* replace the file's */
     uint32_t n_approvers;
-    uint32_t need;       /* needed with `approvers`, unless the file has it */
-    uint64_t expires_ms; /* the lapse of each state in which votes are cast */
+    uint32_t need;                   /* needed with `approvers`, unless the file has it */
+    uint64_t expires_ms;             /* the lapse of each state in which votes are cast */
+    const struct joint_name *groups; /* one for each approver; NULL: there are no groups */
+    bool sorts_approvers;            /* so that their order does not change the digest */
 };
 
 /* The functions that give a definition allocate it: release it with definition_free. They fail with

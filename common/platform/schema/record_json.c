@@ -2,7 +2,9 @@
 
 #include "common/platform/schema/step_json.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/event/joint.h"
 #include "common/pure/event/outcome.h"
+#include "common/pure/ledger/record_party.h"
 
 static void set_text(json_t *json, const char *name, struct span text)
 {
@@ -36,6 +38,21 @@ static void set_outcome(json_t *json, uint8_t code)
         json_object_set_new(json, "reason", json_string(outcome_text(code)));
 }
 
+static void set_party(json_t *json, const struct records *walk, const struct record *record)
+{
+    const struct span attribution = record_attribution(walk, record);
+    union event_payload payload;
+
+    if (record_is_act_of_t0(walk, record))
+        json_object_set_new(json, "acts_for", json_string(JOINT_ROOT_TEXT));
+    if (attribution.size == 0 ||
+        event_payload_decode(EVENT_PartyNamed, attribution, &payload).verdict != PAYLOAD_OK)
+        return;
+    set_key(json, "issuer", &payload.PartyNamed.issuer);
+    if (payload.PartyNamed.member.size > 0)
+        set_text(json, "member", payload.PartyNamed.member);
+}
+
 /* ---- a bundle ---- */
 
 static json_t *events_json(struct records records, const struct bundle_view *bundle)
@@ -50,6 +67,7 @@ static json_t *events_json(struct records records, const struct bundle_view *bun
         if (json == NULL)
             json = json_object();
         set_outcome(json, record.code);
+        set_party(json, &records, &record);
         json_array_append_new(list, json);
     }
     return list;
@@ -93,6 +111,10 @@ json_t *record_json(const struct looked_up *at, uint64_t seq, const struct recor
         set_u64(json, "position", record->position);
         set_key(json, "actor", &record->bundle->body.actor);
     }
+    struct records walk = at->records;
+    for (struct record passed; walk.index <= record->index && records_next(&walk, &passed);)
+        continue;
+    set_party(json, &walk, record);
     json_object_set_new(json, "event", event);
     set_u64(json, "time_ms", at->time_ms);
     set_hash(json, "block", &at->id);

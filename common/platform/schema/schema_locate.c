@@ -34,13 +34,15 @@ static bool has_large_integer(struct span text)
 enum apm_err schema_text_parse(const char *path, struct span text, json_t **ret_json,
                                struct error_detail *ret_detail)
 {
-    const enum apm_err err =
-        json_input_parse(text, JSON_INPUT_DENSE | JSON_INPUT_NUL, ret_json, ret_detail);
+    const enum apm_err err = json_input_parse(
+        text, JSON_INPUT_SCALAR | JSON_INPUT_DENSE | JSON_INPUT_NUL, ret_json, ret_detail);
     size_t first = 0;
 
     while (first < text.size && text.data[first] <= ' ')
         first++;
-    if (err == APM_OK || first == text.size)
+    if (err == APM_OK)
+        return explain(ret_detail, APM_OK, "%s", "");
+    if (first == text.size)
         return err;
     const bool is_json = !ends_with(path, ".yaml") && !ends_with(path, ".yml") &&
                          (ends_with(path, ".json") || strchr("{[/", text.data[first]) != NULL);
@@ -281,6 +283,9 @@ static enum apm_err open_file(struct schema_library *library, char *typed,
         if (err != APM_OK)
             return err;
         err = schema_text_parse(path, buf_span(&text), &file, detail);
+        if (err == APM_OK && detail->text[0] != 0)
+            (void)explain(&library->doubt, APM_OK, "%s: %s", path + folder_size(path, strlen(path)),
+                          detail->text);
         buf_release(&text);
         if (err != APM_OK)
             return err;

@@ -14,14 +14,16 @@
 
 #define SCHEMA_FILE_BYTES_MAX (16u * MIB)
 
-/* JSON or YAML, as a new reference. The detail does not name the file. */
+/* JSON or YAML, as a new reference. The detail does not name the file. After success it is empty,
+ * or has the doubt of yaml_input_parse. */
 WARN_UNUSED enum apm_err schema_text_parse(const char *path, struct span text, json_t **ret_json,
                                            struct error_detail *ret_detail);
 
 /* Owns all that scopes point to. */
 struct schema_library {
     json_t *files, *texts;
-    size_t n_bytes, n_searched;
+    size_t n_bytes, n_searched, n_examined;
+    struct error_detail doubt; /* about one of the files, with its name; see yaml_input.h */
 };
 struct schema_library schema_library_new(void);
 void schema_library_release(struct schema_library *library);

@@ -132,11 +132,35 @@ static void quote_null(json_t *schema)
     (void)json_object_set_new(schema, "type", types);
 }
 
+/* These keywords mean nothing without their partners. */
+static void report_orphans(const json_t *schema, const struct rewrite_listener *listener)
+{
+    const bool has_consequence = has(schema, "then") || has(schema, "else");
+
+    if (has(schema, "if") && !has_consequence)
+        listener->drop(listener->context, "if", "it needs `then` or `else` beside it");
+    if (!has(schema, "if") && has_consequence)
+        listener->drop(listener->context, has(schema, "then") ? "then" : "else",
+                       "it needs `if` beside it");
+    if (json_is_true(json_object_get(schema, "exclusiveMinimum")) && !has(schema, "minimum"))
+        listener->drop(listener->context, "exclusiveMinimum", "give it the bound as a number");
+    if (json_is_true(json_object_get(schema, "exclusiveMaximum")) && !has(schema, "maximum"))
+        listener->drop(listener->context, "exclusiveMaximum", "give it the bound as a number");
+    if (!has(schema, "contains") && (has(schema, "minContains") || has(schema, "maxContains")))
+        listener->drop(listener->context,
+                       has(schema, "minContains") ? "minContains" : "maxContains",
+                       "it needs `contains` beside it");
+    if (has(schema, "additionalItems") && !has(schema, "items") &&
+        !json_is_true(json_object_get(schema, "additionalItems")))
+        listener->drop(listener->context, "additionalItems", "write `items`");
+}
+
 void schema_modernise(json_t *schema, const struct rewrite_listener *listener)
 {
     static const char bound[] = "an exclusive bound of draft 4 became a number";
     static const char condition[] = "a condition or a dependency became `anyOf`";
 
+    report_orphans(schema, listener);
     quote_null(schema);
     tell(listener, rewrite_bound(schema, "minimum", "exclusiveMinimum"), bound);
     tell(listener, rewrite_bound(schema, "maximum", "exclusiveMaximum"), bound);

@@ -11,6 +11,8 @@
 /* Is told what was changed. */
 struct rewrite_listener {
     void (*note)(void *context, const char *what);
+    /* The keyword has no effect where it stands. */
+    void (*drop)(void *context, const char *keyword, const char *advice);
     void *context;
 };
 

@@ -5,9 +5,11 @@
 #include <string.h>
 
 #include "common/platform/os/mem.h"
+#include "common/platform/schema/keyword_guess.h"
 #include "common/platform/schema/schema_locate.h"
 #include "common/platform/schema/schema_rewrite.h"
 #include "common/platform/schema/schema_tree.h"
+#include "common/platform/schema/schema_universal.h"
 #include "common/platform/schema/value_json.h"
 #include "common/pure/base/one_line.h"
 #include "common/pure/base/utf8.h"
@@ -33,17 +35,18 @@ struct translator {
 /* One schema on the way from a payload down. */
 struct visit {
     struct translator *translator;
-    const struct visit *parent;
+    struct visit *parent;
     struct schema_scope scope;
     char *place; /* in the source */
     uint32_t depth;
+    bool is_universal; /* it is recursive, but accepts every value */
 };
 
 /* ---- the report ---- */
 
 struct schema_report schema_report_new(void)
 {
-    return (struct schema_report){json_object(), json_object()};
+    return (struct schema_report){.notes = json_object(), .refusals = json_object()};
 }
 
 void schema_report_release(struct schema_report *report)
@@ -87,6 +90,30 @@ void schema_report_refuse(const struct schema_report *report, const char *line)
 
     (void)json_object_set_new(report->refusals, text, json_null());
     free(text);
+}
+
+void schema_report_mistake(const struct schema_report *report, const char *where, const char *what)
+{
+    char *line = report->is_lenient ? mem_printf("%s (`apm2 schema check` refuses this)", what)
+                                    : mem_printf("%s%s%s", where, where[0] != 0 ? ": " : "", what);
+
+    if (report->is_lenient)
+        schema_report_note(report, where, line);
+    else if (json_object_size(report->refusals) < REFUSALS_MAX)
+        schema_report_refuse(report, line);
+    free(line);
+}
+
+static void drop_constraint(void *context, const char *keyword, const char *advice)
+{
+    const struct visit *visit = context;
+    char *where = mem_printf("%s.%.80s", visit->place, keyword);
+    char *what =
+        mem_printf("`%.64s` looks like a constraint, but is not checked; %s", keyword, advice);
+
+    schema_report_mistake(visit->translator->report, where, what);
+    free(where);
+    free(what);
 }
 
 static void note(void *context, const char *what)
@@ -177,6 +204,35 @@ static bool looks_like_field(struct visit *visit, const char *keyword, const jso
            verdict_on(visit->translator, "type", type)[0] == 0;
 }
 
+static bool drop_unknown(struct visit *visit, const char *keyword, const json_t *value)
+{
+    const char *guess = keyword_guess(visit->scope.schema, keyword);
+    char *advice;
+
+    if (json_is_null(value) && keyword[0] >= '0' && keyword[0] <= '9') /* {maximum: 1,000} */
+        advice = mem_strdup("write a number without commas, and put a text with commas in quotes");
+    else if (guess == NULL)
+        return drop_annotation(visit, keyword, value);
+    else if (json_is_null(value))
+        advice = mem_printf("write `%s`, a colon, a space and the value", guess);
+    else
+        advice = mem_printf("write `%s`, or put x- before an annotation", guess);
+    drop_constraint(visit, keyword, advice);
+    free(advice);
+    return false;
+}
+
+/* In YAML, 1_000, 010 and NaN look like numbers, and `yes` like a boolean. */
+static bool refuse_value(struct visit *visit, const char *keyword, const json_t *value,
+                         const char *verdict)
+{
+    const char *text = value_json_word(value);
+
+    if (text == NULL || strcmp(keyword, "type") == 0 || strcmp(keyword, "pattern") == 0)
+        return refuse(visit, keyword, "%s", verdict);
+    return refuse(visit, keyword, "%s, but is the text \"%.32s\"", verdict, text);
+}
+
 /* JSON Schema takes any unknown keyword for an annotation, but a slip would leave a check out. */
 static bool judge_unknown(struct visit *visit, const char *keyword, const json_t *value)
 {
@@ -191,7 +247,7 @@ static bool judge_unknown(struct visit *visit, const char *keyword, const json_t
     if (looks_like_field(visit, keyword, value))
         return refuse(visit, keyword,
                       "is not a supported keyword; fields belong under `properties`");
-    return drop_annotation(visit, keyword, value);
+    return drop_unknown(visit, keyword, value);
 }
 
 static bool keeps(struct visit *visit, const char *keyword, json_t *value)
@@ -201,10 +257,14 @@ static bool keeps(struct visit *visit, const char *keyword, json_t *value)
     switch (keyword_role(keyword)) {
     case KEYWORD_CHECK:
         verdict = verdict_on(visit->translator, keyword, value);
-        return verdict[0] == 0 || refuse(visit, keyword, "%s", verdict);
+        return verdict[0] == 0 || refuse_value(visit, keyword, value, verdict);
     case KEYWORD_REMARK:
-        return verdict_on(visit->translator, keyword, value)[0] == 0 ||
-               drop_annotation(visit, keyword, value);
+        if (verdict_on(visit->translator, keyword, value)[0] == 0)
+            return true;
+        if (strcmp(keyword, "examples") == 0 || !looks_like_field(visit, keyword, value))
+            return drop_annotation(visit, keyword, value);
+        drop_constraint(visit, keyword, "fields belong under `properties`");
+        return false;
     case KEYWORD_STRUCTURE:
         if (strcmp(keyword, "$schema") == 0 && !is_known_dialect(value))
             return refuse(
@@ -244,11 +304,11 @@ static bool is_within_limits(const struct visit *visit)
     return false;
 }
 
-static json_t *translate(const struct visit *parent, struct schema_scope scope, char *place);
+static json_t *translate(struct visit *parent, struct schema_scope scope, char *place);
 
 static json_t *translate_subschema(void *context, json_t *subschema, struct schema_slot slot)
 {
-    const struct visit *visit = context;
+    struct visit *visit = context;
     char *place = slot.index >= 0 ? mem_printf("%s.%s[%d]", visit->place, slot.keyword, slot.index)
                                   : mem_printf("%s.%s%s%.80s", visit->place, slot.keyword,
                                                slot.name != NULL ? "." : "",
@@ -259,8 +319,21 @@ static json_t *translate_subschema(void *context, json_t *subschema, struct sche
         visit, schema_scope_enter(&visit->translator->library, visit->scope, subschema), place);
 }
 
-static bool find_target(const struct visit *visit, const char *reference,
-                        struct schema_scope *ret_target)
+/* Marks the schemas of a cycle that accept every value. One of them is enough to end the cycle. */
+static bool end_cycle(struct visit *last, const struct visit *first)
+{
+    bool has_end = false;
+
+    for (struct visit *one = last; one != NULL && one != first->parent; one = one->parent) {
+        one->is_universal =
+            one->is_universal || schema_is_universal(&one->translator->library, one->scope);
+        has_end |= one->is_universal;
+    }
+    return has_end;
+}
+
+/* False: there is nothing to translate. */
+static bool find_target(struct visit *visit, const char *reference, struct schema_scope *ret_target)
 {
     struct error_detail why = {""};
 
@@ -268,7 +341,8 @@ static bool find_target(const struct visit *visit, const char *reference,
         return refuse(visit, "$ref", "%.200s: %s", reference, why.text);
     for (const struct visit *above = visit; above != NULL; above = above->parent)
         if (above->scope.schema == ret_target->schema)
-            return refuse(visit, "$ref",
+            return !end_cycle(visit, above) &&
+                   refuse(visit, "$ref",
                           "%.200s is a cyclic reference; write out as many levels as you need, and "
                           "end with {}",
                           reference);
@@ -298,9 +372,27 @@ static void add_reference(struct visit *visit, const json_t *value, json_t *resu
                           mem_printf("%s%.200s", is_elsewhere ? folder_end + 1 : "", reference)));
 }
 
+/* Generators repeat the target's type beside a reference, and sometimes its other keywords. */
+static void drop_beside_reference(struct visit *visit, const char *keyword, const json_t *value)
+{
+    const char *reference = value_json_word(json_object_get(visit->scope.schema, "$ref"));
+    struct error_detail ignored = {""};
+    struct schema_scope target;
+
+    if (strcmp(keyword, "type") != 0 && reference != NULL &&
+        schema_locate(&visit->translator->library, &visit->scope, reference, &target, &ignored) &&
+        !json_equal(value, json_object_get(target.schema, keyword)))
+        drop_constraint(
+            visit, keyword,
+            "up to draft 7 it means nothing beside `$ref`, so move the reference into `allOf`");
+    else
+        note(visit,
+             "the keywords beside `$ref` were dropped, since they mean nothing up to draft 7");
+}
+
 static json_t *translate_object(struct visit *visit)
 {
-    const struct rewrite_listener listener = {note, visit};
+    const struct rewrite_listener listener = {note, drop_constraint, visit};
     const json_t *reference = json_object_get(visit->scope.schema, "$ref");
     json_t *own = json_copy(visit->scope.schema), *kept = json_object(), *value;
     const char *keyword;
@@ -313,12 +405,15 @@ static json_t *translate_object(struct visit *visit)
         if (reference == NULL || !visit->scope.is_old || keyword_role(keyword) >= KEYWORD_REMARK)
             (void)json_object_set(kept, keyword, value);
         else if (!json_is_true(value) || keyword_role(keyword) == KEYWORD_CHECK)
-            note(visit,
-                 "the keywords beside `$ref` were dropped, since they mean nothing up to draft 7");
+            drop_beside_reference(visit, keyword, value);
     }
     json_t *result = schema_map(kept, translate_subschema, visit);
     if (reference != NULL)
         add_reference(visit, reference, result);
+    if (visit->is_universal) {
+        note(visit, "a recursive schema that accepts every value became {}");
+        (void)json_object_clear(result);
+    }
     schema_simplify(result, &listener);
     json_decref(own);
     json_decref(kept);
@@ -326,16 +421,17 @@ static json_t *translate_object(struct visit *visit)
 }
 
 /* Takes the place. */
-static json_t *translate(const struct visit *parent, struct schema_scope scope, char *place)
+static json_t *translate(struct visit *parent, struct schema_scope scope, char *place)
 {
-    struct visit visit = {parent->translator, parent, scope, place, parent->depth + 1};
+    struct visit visit = {parent->translator, parent, scope, place, parent->depth + 1, false};
     json_t *result = json_boolean(!json_is_false(scope.schema));
 
     visit.translator->n_schemas++;
     if (is_within_limits(&visit) && json_is_object(scope.schema))
         result = translate_object(&visit);
     else if (!json_is_boolean(scope.schema))
-        (void)refuse(&visit, "", "must be a schema, such as {\"type\": \"string\"}");
+        (void)refuse_value(&visit, "", scope.schema,
+                           "must be a schema, such as {\"type\": \"string\"}");
     free(place);
     return result;
 }
@@ -349,7 +445,7 @@ void schema_translate(json_t *definition, const char *path, json_t *file,
                                     .verdicts = json_object(),
                                     .file = file};
     const bool is_bare = json_object_get(file, "steps") == NULL;
-    const struct visit root = {.translator = &translator};
+    struct visit root = {.translator = &translator};
     const char *name;
     json_t *step;
 
@@ -365,6 +461,8 @@ void schema_translate(json_t *definition, const char *path, json_t *file,
         (void)json_object_set(step, "payload", translator.has_given_up ? json_true() : result);
         json_decref(result);
     }
+    if (translator.library.doubt.text[0] != 0)
+        schema_report_mistake(report, "", translator.library.doubt.text);
     schema_library_release(&translator.library);
     json_decref(translator.verdicts);
     free(translator.room);

@@ -76,6 +76,11 @@ enum keyword_role keyword_role(const char *keyword)
     return KEYWORD_UNKNOWN;
 }
 
+const char *keyword_at(size_t i)
+{
+    return i < N_ELEMENTS(keywords) ? keywords[i].name : NULL;
+}
+
 const char *keyword_meant(const char *unknown)
 {
     static const char *const others[][2] = {{"min", "minimum"},

@@ -18,7 +18,10 @@ enum keyword_role {
 };
 
 enum keyword_role keyword_role(const char *keyword);
-/* The keyword that an unknown one was probably meant to be; NULL: none. */
+/* Keyword number `i`; NULL: there are no more. */
+const char *keyword_at(size_t i);
+/* The keyword of which an unknown one is a plain misspelling; NULL: none. Every command refuses
+ * these, so further guesses belong in keyword_guess.h. */
 const char *keyword_meant(const char *unknown);
 
 /* A new object with the same members, in the order of their names. */

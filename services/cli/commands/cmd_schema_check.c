@@ -144,7 +144,7 @@ static enum apm_err check_events(struct check *check, const char *source)
     struct error_detail detail = {""};
     struct buf text;
 
-    if (source[strspn(source, " \t\r\n[")] == '{')
+    if (source[strspn(source, " \t\r\n[")] == '{' || json_input_is_pasted(source))
         return check_text(check, "the event", span_of(source, strlen(source)));
     enum apm_err err = is_stdin ? text_file_read_stdin(EVENTS_BYTES_MAX, &text, &detail)
                                 : text_file_read(source, EVENTS_BYTES_MAX, &text, &detail);
@@ -167,7 +167,8 @@ static void print_text(const json_t *result)
                  n_states, n_states == 1 ? "" : "s", n_steps, n_steps == 1 ? "" : "s",
                  json_text(result, "digest"));
     if (json_u64(result, "rules_version") > 3)
-        (void)printf("it needs version 4 of the rules; passes over a payload: at most %llu\n",
+        (void)printf("it needs version %llu of the rules; passes over a payload: at most %llu\n",
+                     (unsigned long long)json_u64(result, "rules_version"),
                      (unsigned long long)json_u64(result, "passes"));
     buf_init(&diff, DIFF_BYTES_MAX);
     definition_diff_text(changes, &diff);
@@ -200,8 +201,7 @@ static void report(const struct check *check)
         name.size, "digest", hash_to_text(&digest).text, "bytes", (int)bytes.size, "states",
         (int)definition_n_states(definition), "steps", (int)definition_n_steps(definition),
         "events", (json_int_t)check->n_events, "changes", check->changes, "notes", check->notes,
-        "rules_version", definition_is_extended(definition) ? 4 : 3, "passes",
-        (int)most_passes(definition));
+        "rules_version", (int)definition_rules(definition), "passes", (int)most_passes(definition));
 
     if (say_is_json(check->invocation))
         output_json(result);
@@ -213,7 +213,8 @@ static void report(const struct check *check)
 int cmd_schema_check(const struct invocation *invocation)
 {
     struct check check = {.invocation = invocation};
-    enum apm_err err = definition_flags_import(invocation, invocation->args[0], &check.definition,
+    const struct definition_argument argument = {invocation->args[0], .is_lenient = false};
+    enum apm_err err = definition_flags_import(invocation, argument, &check.definition,
                                                &check.notes, &check.error);
 
     if (err == APM_OK && has_option(invocation, OPTION_against))

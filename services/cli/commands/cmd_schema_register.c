@@ -40,12 +40,14 @@ static bool has_open_schema(const json_t *notes)
 
 int cmd_schema_register(const struct invocation *invocation)
 {
+    const bool is_script = !confirm_has_person(invocation) || has_option(invocation, OPTION_yes);
+    const struct definition_argument argument = {invocation->args[0], .is_lenient = is_script};
     struct command_error error = {0};
     struct definition *wanted = NULL;
     struct schema_change change;
     json_t *notes = NULL;
 
-    if (definition_flags_import(invocation, invocation->args[0], &wanted, &notes, &error) != APM_OK)
+    if (definition_flags_import(invocation, argument, &wanted, &notes, &error) != APM_OK)
         return say_error(invocation, &error);
     enum apm_err err = schema_change_open(invocation, parse_prefix(invocation), &change, &error);
     change.wanted = wanted;
@@ -59,8 +61,8 @@ int cmd_schema_register(const struct invocation *invocation)
     json_decref(notes);
     if (change.lacks_approval)
         command_hint(&error,
-                     "%u of its approvers first run `apm2 schema approve` with the same file and "
+                     "%u of its approvers%s first run `apm2 schema approve` with the same file and "
                      "options, and their own --key; then repeat this",
-                     definition_approvers(change.present).need);
+                     definition_approvers(change.present).need, schema_change_groups_note(&change));
     return schema_change_close(&change, &error);
 }

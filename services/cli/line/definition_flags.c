@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/pure/base/ssh_key.h"
+#include "common/platform/os/log.h"
 #include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
 #include "common/platform/schema/definition_file.h"
@@ -17,8 +19,12 @@ const char *named_key_text(const char *value)
 {
     const char *sign = strchr(value, '=');
 
-    return sign != NULL && strchr("=\r\n", sign[1]) == NULL && access(value, F_OK) != 0 ? sign + 1
-                                                                                        : value;
+    if (sign == NULL || strchr("=\r\n", sign[1]) != NULL || access(value, F_OK) == 0)
+        return value;
+    /* An OpenSSH key may have the sign in its comment, or in an option such as from="host". */
+    const bool is_in_key = ssh_key_is_in(span_of(value, (size_t)(sign - value))) ||
+                           (sign[1] == '"' && ssh_key_is_in(log_text(value)));
+    return is_in_key ? value : sign + 1;
 }
 
 enum apm_err named_key_check(struct span name, struct command_error *ret_error)
@@ -58,6 +64,43 @@ static enum apm_err add_approver(const char *text, struct definition_flags *flag
     return APM_OK;
 }
 
+static enum apm_err fail_for_group(const char *option, const char *value, const char *flaw,
+                                   struct command_error *error)
+{
+    (void)command_fail(error, APM_ERR_USAGE, "%s %.200s: %s", option, value, flaw);
+    command_hint(error, "name each group before its keys: --group acme --approver a.pub --approver "
+                        "b.pub --group bolt --approver c.pub");
+    return error->err;
+}
+
+/* Each --approver belongs to the last --group before it. */
+static enum apm_err read_groups(const struct invocation *invocation, struct definition_flags *flags,
+                                struct command_error *error)
+{
+    struct joint_name group = {""};
+    bool is_empty = false;
+
+    flags->options.groups = flags->groups;
+    for (uint32_t i = 0, n = 0; i < invocation->n_repeats; i++) {
+        const char *value = invocation->repeats[i].value;
+        if (invocation->repeats[i].option == OPTION_approver) {
+            if (!joint_name_is_set(&group))
+                return fail_for_group("--approver", value, "no --group comes before it", error);
+            flags->groups[n++] = group;
+            is_empty = false;
+        } else if (invocation->repeats[i].option == OPTION_group) {
+            if (is_empty)
+                break;
+            group = joint_name_of(span_of(value, strlen(value)));
+            if (!joint_name_is_set(&group))
+                return fail_for_group("--group", value, "a name has " JOINT_NAME_RULE, error);
+            is_empty = true;
+        }
+    }
+    return is_empty ? fail_for_group("--group", group.text, "no --approver follows it", error)
+                    : APM_OK;
+}
+
 enum apm_err definition_flags_read(const struct invocation *invocation,
                                    struct definition_flags *ret_flags,
                                    struct command_error *ret_error)
@@ -77,6 +120,8 @@ enum apm_err definition_flags_read(const struct invocation *invocation,
     for (uint32_t i = 0; i < invocation->n_repeats && err == APM_OK; i++)
         if (invocation->repeats[i].option == OPTION_approver)
             err = add_approver(invocation->repeats[i].value, ret_flags, ret_error);
+    if (err == APM_OK && has_option(invocation, OPTION_group))
+        err = read_groups(invocation, ret_flags, ret_error);
     return err;
 }
 
@@ -109,7 +154,8 @@ static void list_refusals(const char *source, json_t *refusals, struct command_e
     error->causes = causes;
 }
 
-enum apm_err definition_flags_import(const struct invocation *invocation, const char *source,
+enum apm_err definition_flags_import(const struct invocation *invocation,
+                                     struct definition_argument argument,
                                      struct definition **ret_definition, json_t **ret_notes,
                                      struct command_error *ret_error)
 {
@@ -120,15 +166,17 @@ enum apm_err definition_flags_import(const struct invocation *invocation, const 
     if (err != APM_OK)
         return err;
     struct schema_report report = schema_report_new();
-    err = definition_import(
-        &(struct definition_source){source, invocation->option[OPTION_name], &flags.options},
-        &report, ret_definition, &detail);
+    report.is_lenient = argument.is_lenient;
+    err = definition_import(&(struct definition_source){argument.source,
+                                                        invocation->option[OPTION_name],
+                                                        &flags.options},
+                            &report, ret_definition, &detail);
     if (err == APM_OK) {
         definition_doubts(*ret_definition, &report);
         *ret_notes = json_array();
     } else {
         (void)command_fail(ret_error, err, "%s", detail.text);
-        list_refusals(source, report.refusals, ret_error);
+        list_refusals(argument.source, report.refusals, ret_error);
     }
     for (void *at = json_object_iter(report.notes); at != NULL && err == APM_OK;
          at = json_object_iter_next(report.notes, at)) {
@@ -145,8 +193,9 @@ enum apm_err definition_flags_load(const struct invocation *invocation, const ch
                                    struct command_error *ret_error)
 {
     json_t *notes = NULL;
-    const enum apm_err err =
-        definition_flags_import(invocation, source, ret_definition, &notes, ret_error);
+    const enum apm_err err = definition_flags_import(
+        invocation, (struct definition_argument){source, .is_lenient = true}, ret_definition,
+        &notes, ret_error);
 
     json_decref(notes);
     return err;

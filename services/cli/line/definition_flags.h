@@ -1,6 +1,6 @@
 /*
  * definition_flags - a definition as a command line gives it: a file or a shipped name, and the
- * options --approver, --need and --expires, which fill it in.
+ * options --approver, --group, --need and --expires, which fill it in.
  */
 #ifndef APM2_CLI_DEFINITION_FLAGS_H
 #define APM2_CLI_DEFINITION_FLAGS_H
@@ -10,14 +10,16 @@
 
 struct definition_flags {
     struct key keys[DEFINITION_APPROVERS_MAX];
-    struct definition_options options; /* points to `keys` */
+    struct joint_name groups[DEFINITION_APPROVERS_MAX];
+    struct definition_options options; /* points to both */
 };
 
 WARN_UNUSED enum apm_err definition_flags_read(const struct invocation *invocation,
                                                struct definition_flags *ret_flags,
                                                struct command_error *ret_error);
 
-/* definition_load with these options. Release the result with definition_free. */
+/* definition_load with these options, but lenient (schema_translate.h). Release the result with
+ * definition_free. */
 WARN_UNUSED enum apm_err definition_flags_load(const struct invocation *invocation,
                                                const char *source,
                                                struct definition **ret_definition,
@@ -28,9 +30,14 @@ const char *named_key_text(const char *value);
 /* USAGE unless people can read the name beside a key. */
 WARN_UNUSED enum apm_err named_key_check(struct span name, struct command_error *ret_error);
 
+struct definition_argument {
+    const char *source;
+    bool is_lenient;
+};
+
 /* definition_flags_load, which also gives the notes as a new array. With --json it prints none. */
 WARN_UNUSED enum apm_err definition_flags_import(const struct invocation *invocation,
-                                                 const char *source,
+                                                 struct definition_argument argument,
                                                  struct definition **ret_definition,
                                                  json_t **ret_notes,
                                                  struct command_error *ret_error);

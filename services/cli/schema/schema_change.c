@@ -131,8 +131,14 @@ static enum apm_err accept_breaks(struct schema_change *change, const json_t *br
 
 static enum apm_err check_compatible(struct schema_change *change, struct command_error *error)
 {
-    if (change->present == NULL || definition_is_compatible(change->present, change->wanted, NULL))
+    if (change->present == NULL ||
+        definition_is_compatible_in_rules_4(change->present, change->wanted, NULL))
         return APM_OK;
+    if (definition_is_compatible(change->present, change->wanted, NULL)) {
+        /* A cluster under rules 4 needs the flag, and later rules ignore it. */
+        change->is_breaking = has_option(change->writer.invocation, OPTION_breaking);
+        return APM_OK;
+    }
     json_t *breaks = definition_breaks(change->present, change->wanted);
     if (has_option(change->writer.invocation, OPTION_breaking)) {
         const enum apm_err err = accept_breaks(change, breaks, error);
@@ -245,8 +251,16 @@ static void advise(struct schema_change *change, struct command_error *error)
     else if (code == OUTCOME_SCHEMA_OVERLAPS)
         command_hint(error, "choose another prefix; `apm2 schema list` shows those in use, and "
                             "`apm2 schema retire` frees one");
+    else if (code == OUTCOME_SCHEMA_INCOMPATIBLE)
+        command_hint(error, "this change of a `oneOf` needs --breaking, or version 5 of the rules: "
+                            "apm2 governance parameters");
+    else if (code == OUTCOME_SCHEMA_FULL && definition_is_retired(change->wanted))
+        command_hint(error, "from version 5 of the rules on, `apm2 schema retire` needs no room: "
+                            "apm2 governance parameters");
     else if (code == OUTCOME_NO_RIGHT)
         command_hint(error, "apm2 capability list%s", flag.text);
+    else if (code == OUTCOME_SCHEMA_INVALID && definition_approvers(change->wanted).n_groups > 0)
+        command_hint(error, "groups need version 5 of the rules: apm2 governance parameters");
     else if (code == OUTCOME_UNKNOWN_TYPE && needs_rules_4(change))
         command_hint(error, "the extended language, --breaking and retiring need version 4 of the "
                             "rules: apm2 governance parameters");
@@ -291,6 +305,11 @@ enum apm_err schema_change_register(struct schema_change *change, struct command
     return APM_OK;
 }
 
+const char *schema_change_groups_note(const struct schema_change *change)
+{
+    return definition_approvers(change->present).n_groups > 0 ? " from different groups" : "";
+}
+
 static void print_approved(const struct schema_change *change)
 {
     const struct hash digest = wanted_digest(change);
@@ -306,9 +325,9 @@ static void print_approved(const struct schema_change *change)
         output_json(json);
     else
         (void)printf("%sapproved as the next version of %s, digest %s\n"
-                     "it can be registered once %u approvers have done this\n",
+                     "it can be registered once %u approvers%s have done this\n",
                      buf_str(&text), change->prefix, hash_to_text(&digest).text,
-                     definition_approvers(change->present).need);
+                     definition_approvers(change->present).need, schema_change_groups_note(change));
     buf_release(&text);
     json_decref(json);
 }
@@ -349,8 +368,9 @@ void schema_change_ask_approvers(const struct schema_change *change, struct comm
     const struct hash digest = wanted_digest(change);
 
     command_hint(error,
-                 "%u of its approvers first run `apm2 approval approve-policy %s%s --digest %s "
+                 "%u of its approvers%s first run `apm2 approval approve-policy %s%s --digest %s "
                  "--key PEM`; then repeat this",
-                 definition_approvers(change->present).need, change->prefix,
-                 namespace_flag(change->writer.invocation).text, hash_to_text(&digest).text);
+                 definition_approvers(change->present).need, schema_change_groups_note(change),
+                 change->prefix, namespace_flag(change->writer.invocation).text,
+                 hash_to_text(&digest).text);
 }

@@ -48,4 +48,7 @@ WARN_UNUSED enum apm_err schema_change_consent(struct schema_change *change, con
 /* Puts what the approvers of a proposed version type into the hint. */
 void schema_change_ask_approvers(const struct schema_change *change, struct command_error *error);
 
+/* What follows "N approvers" in a message about consent: " from different groups", or "". */
+const char *schema_change_groups_note(const struct schema_change *change);
+
 #endif

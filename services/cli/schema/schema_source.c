@@ -12,7 +12,7 @@
 #include "services/cli/output/output_text.h"
 
 /* More than a chain can hold, so that a peer's list ends. */
-#define ROWS_MAX 32768u
+#define ROWS_MAX 65536u
 
 static const char *name_of(const struct schema_source *source)
 {

@@ -166,6 +166,7 @@ static const struct bad_row {
     const char *want[3]; /* parts of the message */
 } bad_rows[] = {
     {"\nround_timeoot: 1s\n", {"apm2.yaml:2", "\"round_timeoot\"", "did you mean round_timeout?"}},
+    {"```yaml\nround_timeout: 1s\n```\n", {"apm2.yaml:1", "Markdown fence", ""}},
     {"\n\tround_timeout: 1s\n", {"apm2.yaml:2", "has a tab", "spaces"}},
     {"zebra_crossing: 1\n", {"apm2.yaml:1", "unknown setting \"zebra_crossing\"", "config show"}},
     {"round_timeout: 1000\n", {"apm2.yaml:1", "round_timeout: \"1000\"", "50ms to 1m"}},

@@ -57,6 +57,22 @@ static const struct {
     {"Hello,\n{}", "text around"},
     {"> {\n> }", "text around"},
     {"{}\nRegards", "text around"},
+    {"Here it is:\n```json\n{}\n```", "Markdown fence"},
+    {"{\n<<<<<<< HEAD\n}", "merge conflict"},
+    {"[NaN]", "NaN"},
+    {"[Infinity]", "Infinity"},
+    {"[-Infinity]", "Infinity"},
+    {"[+Inf]", "Infinity"},
+    {"[None]", "true, false and null"},
+    {"[1,\u202f2]", "no-break"},
+    {"\u200b{}", "zero-width"},
+    {"[\u2018a\u2019]", "typographic quotes"},
+    {"{secret: 1}", "a name needs double quotes"},
+    {"[secret]", "a string needs double quotes"},
+    {"[007]", "numbers are written"},
+    {"[0x1f]", "numbers are written"},
+    {"[1 2]", "a comma"},
+    {"[\"\\d\"]", "backslash"},
 };
 
 START_TEST(errors_name_the_cause_and_quote_nothing)
