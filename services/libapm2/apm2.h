@@ -76,7 +76,8 @@ APM2_API uint64_t apm2_cluster_epoch(const struct apm2_cluster *cluster);
 struct apm2_key;
 
 /* An encrypted file needs its passphrase in the file that APM2_PASSPHRASE_FILE names, or as the
- * systemd credential "apm2.passphrase". */
+ * systemd credential "apm2.passphrase". The path may also name a mounted secret, or an inherited
+ * pipe such as /dev/stdin, which yields its key only once. */
 APM2_API bool apm2_key_read(const char *pem_path, struct apm2_key **ret_key,
                             struct apm2_error_detail *ret_detail);
 /* With a passphrase that somebody typed. NULL: as apm2_key_read. */
@@ -522,7 +523,11 @@ struct apm2_proof_options {
     uint64_t timeout_ms; /* 0: 10 s */
     const char *object;
     bool without_voters; /* of an approval: the form that verifiers of 0.2.0 accept */
+    uint64_t flags;      /* 0 or APM2_PROOF_PARTY */
 };
+/* The proof of a resource also names the key that took the lease, and its member in a joint
+ * namespace. Verifiers up to 0.3.0 do not read this form. */
+#define APM2_PROOF_PARTY 1u
 /* apm2_call_json gives the file's text, which has been verified. Besides a node's refusals, the
  * errors are NOT_CURRENT (too few validators signed) and UNDECIDED (they did not sign the same). */
 APM2_API bool apm2_call_proof(struct apm2_session *session,

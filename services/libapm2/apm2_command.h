@@ -18,8 +18,26 @@ struct apm2_limits {
 };
 struct apm2_limits apm2_cluster_limits(const struct apm2_cluster *cluster);
 
+/* Copies an event record whose bytes must not change. */
+struct apm2_event *apm2_event_of_record(const char *space, const uint8_t *bytes, size_t size);
 /* Returns the event's type as an `enum event_type` (common/pure/event/event.h). */
 uint32_t apm2_event_type(const struct apm2_event *event);
+
+/* ---- keys that do not come from a file ---- */
+
+/* `secret` has libsodium's 64 bytes. */
+struct apm2_key *apm2_key_of_secret(const uint8_t *secret);
+struct apm2_key *apm2_key_copy(const struct apm2_key *key);
+
+/* Makes an Ed25519 signature in another program. It may be called in the engine's thread, which
+ * stands still meanwhile. If it fails, the request is refused with its error. */
+typedef bool apm2_signer(const uint8_t *public_key, const uint8_t *statement, size_t size,
+                         uint8_t *ret_signature, struct apm2_error_detail *ret_detail);
+/* Makes a key for sessions with this cluster. It calls the signer once now, for all reads, and
+ * later once for each bundle or report. */
+bool apm2_key_of_signer(const struct apm2_cluster *cluster, const uint8_t *public_key,
+                        apm2_signer *signer, struct apm2_key **ret_key,
+                        struct apm2_error_detail *ret_detail);
 
 /* ---- a session with an engine of its own ---- */
 
@@ -242,6 +260,8 @@ struct apm2_event *apm2_transaction_event(struct apm2_session *session,
 /* The watch's changes of objects get no `json`, `seq` and `cursor`, which saves most of their cost.
  */
 void apm2_watch_make_bare(struct apm2_watch *watch);
+/* The watch shares its stream with no other, so a reader of old records never holds it up. */
+void apm2_watch_keep_apart(struct apm2_watch *watch);
 /* Watches share a large change or record until apm2_watch_next copies it. */
 bool apm2_watch_next_is_large(struct apm2_watch *watch);
 /* Frees the last item, which otherwise stays until there is another. */

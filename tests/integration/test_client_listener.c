@@ -34,8 +34,8 @@ static struct client_listener *open_door(void)
 static struct client_connection *open_client_to(const char *address)
 {
     struct client_connection *client = NULL;
-    const struct client_target target = {address, PORT, &sites[0].pair.public_key,
-                                         CLIENT_QUEUE_MANY, false};
+    const struct client_target target = {address,           PORT,  &sites[0].pair.public_key,
+                                         CLIENT_QUEUE_MANY, false, NULL};
     ck_assert_int_eq(client_connection_new(sites[1].context, &target, &client), APM_OK);
     return client;
 }
@@ -372,8 +372,8 @@ END_TEST
 START_TEST(a_rejected_client_comes_back_less_often)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(PORT)};
-    const struct client_target target = {address_of(0), PORT, &sites[0].pair.public_key,
-                                         CLIENT_QUEUE_MANY, true};
+    const struct client_target target = {address_of(0),     PORT, &sites[0].pair.public_key,
+                                         CLIENT_QUEUE_MANY, true, NULL};
     struct client_connection *client = NULL;
     const int server = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), yes = 1;
     unsigned n_attempts = 0;

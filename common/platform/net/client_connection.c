@@ -166,7 +166,10 @@ enum apm_err client_connection_new(void *context, const struct client_target *ta
     if (dealer == NULL)
         return APM_ERR_IO;
     struct curve_pair ephemeral;
-    curve_pair_new(&ephemeral);
+    if (target->own != NULL)
+        ephemeral = *target->own;
+    else
+        curve_pair_new(&ephemeral);
     bool is_secure = bus_socket_secure(dealer, target->key, &ephemeral);
     struct client_connection *client = mem_new(1, sizeof(*client) + address_bytes);
     client->key = ephemeral.public_key;

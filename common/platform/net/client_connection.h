@@ -22,6 +22,7 @@ struct client_target {
     const struct curve_key *key;
     enum client_queue queue;
     bool is_observed; /* for client_connection_status; takes two descriptors while not connected */
+    const struct curve_pair *own; /* the connection's temporary key; NULL: it makes a new one */
 };
 
 /* The node may lie, and send without end. Spend no work on an answer that it does not owe. */

@@ -77,6 +77,11 @@ bool apm2_event_new(struct apm2_cluster *cluster, const char *json, size_t n,
     return true;
 }
 
+struct apm2_event *apm2_event_of_record(const char *space, const uint8_t *bytes, size_t size)
+{
+    return event_of_record(space, span_of(bytes, size));
+}
+
 void apm2_event_free(struct apm2_event **event)
 {
     free(*event);
@@ -162,7 +167,6 @@ bool apm2_bundle_new(const struct apm2_cluster *cluster, const struct apm2_key *
     if (!measure(events, n, spans, &capacity))
         return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "a bundle holds events of one namespace");
 
-    struct apm2_bundle *bundle = mem_resize(NULL, sizeof(*bundle) + capacity);
     struct bundle_draft draft = {
         .chain = cluster->genesis->chain,
         .space = span_of(events[0]->space, strlen(events[0]->space)),
@@ -172,13 +176,20 @@ bool apm2_bundle_new(const struct apm2_cluster *cluster, const struct apm2_key *
         .events = spans,
         .n_events = n,
     };
-    struct hash id;
-    bundle->size = bundle_sign(&draft, key->pair.secret, bundle->bytes, capacity, &id);
+    uint8_t statement[BUNDLE_STATEMENT_BYTES];
+    struct sig signature;
+    bundle_statement(&draft, statement);
+    if (!key_sign(key, span_of(statement, sizeof(statement)), &signature, ret_detail))
+        return false;
+
+    struct apm2_bundle *bundle = mem_resize(NULL, sizeof(*bundle) + capacity);
+    bundle->size = bundle_assemble(&draft, &signature, bundle->bytes, capacity);
     if (bundle->size == 0) {
         free(bundle);
         return apm2_fail(ret_detail, APM_ERR_TOO_LARGE,
                          "the bundle is larger than 1 MiB: use fewer events");
     }
+    const struct hash id = hash_bytes(span_of(bundle->bytes, bundle->size));
     memcpy(bundle->id, id.b, sizeof(bundle->id));
     *ret_bundle = bundle;
     return true;

@@ -27,7 +27,7 @@ bool cluster_is_inherited(const struct apm2_cluster *cluster)
     return cluster->process != 0 && cluster->process != process_id();
 }
 
-static bool fail_to_read(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text)
+bool cluster_fail_to_read(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text)
 {
     if (!descriptors_are_free(1))
         return apm2_fail(ret_detail, APM_ERR_NO_DESCRIPTORS, NO_DESCRIPTOR_TEXT);
@@ -60,7 +60,7 @@ bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_clust
     if (err == APM_OK)
         err = genesis_read_as_client(genesis_path, &genesis, &detail);
     if (err != APM_OK)
-        return fail_to_read(ret_detail, err, detail.text);
+        return cluster_fail_to_read(ret_detail, err, detail.text);
 
     struct apm2_cluster *cluster = mem_new(1, sizeof(*cluster));
     cluster->genesis = genesis;
@@ -132,7 +132,7 @@ struct apm2_limits apm2_cluster_limits(const struct apm2_cluster *cluster)
         /* Half leaves room for nodes that lag behind the height that the client knows. */
         .expiry_heights = earlier_ms(parameters->bundle_expiry_heights_max / 2, EXPIRY_HEIGHTS),
         .expiry_heights_max = parameters->bundle_expiry_heights_max,
-        .bundle_bytes_max = parameters->bundle_bytes_max,
+        .bundle_bytes_max = genesis_bundle_limits(cluster->genesis).bundle_bytes_max,
         .bundle_events_max = parameters->bundle_events_max,
     };
 }
@@ -157,48 +157,6 @@ uint64_t apm2_cluster_recovered_at(const struct apm2_cluster *cluster)
 uint64_t apm2_cluster_epoch(const struct apm2_cluster *cluster)
 {
     return cluster->epoch;
-}
-
-bool apm2_key_read(const char *pem_path, struct apm2_key **ret_key,
-                   struct apm2_error_detail *ret_detail)
-{
-    return apm2_key_open(pem_path, NULL, ret_key, ret_detail);
-}
-
-bool apm2_key_open(const char *pem_path, const char *passphrase, struct apm2_key **ret_key,
-                   struct apm2_error_detail *ret_detail)
-{
-    struct error_detail detail = {""};
-    struct passphrase given = {""};
-    if (passphrase != NULL &&
-        snprintf(given.text, sizeof(given.text), "%s", passphrase) >= (int)sizeof(given.text))
-        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "the passphrase is too long");
-    if (sodium_init() < 0)
-        return apm2_fail(ret_detail, APM_ERR_FAILED, "cannot initialise libsodium");
-    struct apm2_key *key = mem_new(1, sizeof(*key));
-    enum apm_err err =
-        keyfile_open_sign(pem_path, passphrase != NULL ? &given : NULL, &key->pair, &detail);
-    passphrase_wipe(&given);
-    if (err != APM_OK) {
-        free(key);
-        return fail_to_read(ret_detail, err, detail.text);
-    }
-    *ret_key = key;
-    return true;
-}
-
-void apm2_key_close(struct apm2_key **key)
-{
-    if (*key == NULL)
-        return;
-    sign_pair_wipe(&(*key)->pair);
-    free(*key);
-    *key = NULL;
-}
-
-const uint8_t *apm2_key_public(const struct apm2_key *key)
-{
-    return key->pair.public_key.b;
 }
 
 const char *apm2_outcome_name(uint8_t code)

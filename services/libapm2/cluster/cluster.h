@@ -11,6 +11,7 @@
 #include "common/pure/base/hlc.h"
 #include "common/pure/wire/wire.h"
 #include "services/libapm2/apm2.h"
+#include "services/libapm2/apm2_command.h"
 #include "services/libapm2/cluster/known_types.h"
 #include "services/libapm2/base/io.h"
 #include "services/libapm2/base/failure.h"
@@ -36,6 +37,11 @@ struct apm2_cluster {
 
 struct apm2_key {
     struct sign_pair pair;
+    /* The rest is set only if another program holds the secret. Such a key signs in once, before
+     * any deadline runs, and all its connections then use the same temporary pair. */
+    apm2_signer *signer;
+    struct curve_pair connection;
+    struct sig proof;
 };
 
 struct apm2_event {
@@ -54,6 +60,21 @@ bool cluster_is_inherited(const struct apm2_cluster *cluster);
 
 /* The node's index among the members, or their number if it is none. Indices may change. */
 uint32_t member_index(const struct membership *members, const char *node);
+
+/* Reports a file that could not be read, or the lack of descriptors if that was the cause. */
+bool cluster_fail_to_read(struct apm2_error_detail *ret_detail, enum apm_err err, const char *text);
+
+/* ---- key.c ---- */
+
+/* Only a key with a signer can fail or block. */
+bool key_sign(const struct apm2_key *key, struct span statement, struct sig *ret_sig,
+              struct apm2_error_detail *ret_detail);
+/* The pair that this key's connections must use. NULL if any will do, or if `key` is NULL. */
+const struct curve_pair *key_connection_pair(const struct apm2_key *key);
+/* Returns the proof with which that connection reads as this key. */
+struct sig key_sign_in(const struct apm2_key *key, const struct hash *chain,
+                       const struct curve_key *connection);
+void key_wipe(struct apm2_key *key);
 
 /* ---- follow.c ---- */
 

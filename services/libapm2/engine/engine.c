@@ -307,7 +307,7 @@ static struct engine *new_engine(const struct apm2_setup *setup)
 static void disconnect(struct engine *engine)
 {
     apm2_panel_close(&engine->panel);
-    sign_pair_wipe(&engine->key.key.pair);
+    key_wipe(&engine->key.key);
 }
 
 bool engine_start(const struct apm2_setup *setup, struct engine **ret_engine,

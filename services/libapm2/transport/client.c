@@ -1,4 +1,3 @@
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -9,7 +8,6 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/lease_id.h"
 #include "common/pure/event/refusal.h"
-#include "common/pure/event/reader.h"
 #include "common/pure/governance/rules.h"
 #include "services/libapm2/cluster/cluster.h"
 #include "services/libapm2/transport/client.h"
@@ -47,7 +45,7 @@ struct apm2_client {
     uint8_t *staged; /* the messages of a batch under construction; NULL until the first */
 };
 
-bool client_open(struct apm2_cluster *cluster, uint32_t node, bool is_observed,
+bool client_open(struct apm2_cluster *cluster, uint32_t node, struct client_options options,
                  struct apm2_client **ret_client, struct apm2_error_detail *ret_detail)
 {
     if (node >= cluster->members.n)
@@ -57,9 +55,9 @@ bool client_open(struct apm2_cluster *cluster, uint32_t node, bool is_observed,
     cluster->process = getpid();
     const struct card *card = &cluster->members.cards[node];
     struct io_socket *socket = NULL;
-    const struct client_target target = {card->address, card->client_port,
-                                         &card->services[CARD_CONSENSUS].curve, cluster->queue,
-                                         is_observed};
+    const struct client_target target = {
+        card->address,  card->client_port,   &card->services[CARD_CONSENSUS].curve,
+        cluster->queue, options.is_observed, key_connection_pair(options.key)};
     struct error_detail detail = {""};
     enum apm_err err =
         io_connect(&cluster->network, &target, cluster->local_socket, &socket, &detail);
@@ -75,6 +73,8 @@ bool client_open(struct apm2_cluster *cluster, uint32_t node, bool is_observed,
     /* Not cleared, so that only the pages in use take memory. */
     client->out = mem_resize(NULL, CLIENT_LISTENER_FRAME_BYTES_MAX);
     client->detail = mem_resize(NULL, DETAIL_BYTES_MAX);
+    if (options.key != NULL)
+        apm2_client_sign_in(client, options.key);
     *ret_client = client;
     return true;
 }
@@ -82,7 +82,7 @@ bool client_open(struct apm2_cluster *cluster, uint32_t node, bool is_observed,
 bool apm2_client_new(struct apm2_cluster *cluster, uint32_t node, struct apm2_client **ret_client,
                      struct apm2_error_detail *ret_detail)
 {
-    return client_open(cluster, node, false, ret_client, ret_detail);
+    return client_open(cluster, node, (struct client_options){0}, ret_client, ret_detail);
 }
 
 struct io_socket *client_socket(const struct apm2_client *client)
@@ -282,13 +282,7 @@ size_t apm2_client_submit_many(struct apm2_client *client, uint64_t first_reques
 
 void apm2_client_sign_in(struct apm2_client *client, const struct apm2_key *key)
 {
-    uint8_t statement[READER_BYTES];
-    struct key connection;
-
-    memcpy(connection.b, io_key(client->socket)->b, sizeof(connection.b));
-    reader_statement(&client->chain, &connection, statement);
-    MUST(crypto_sign_detached(client->proof.b, NULL, statement, sizeof(statement),
-                              key->pair.secret) == 0);
+    client->proof = key_sign_in(key, &client->chain, io_key(client->socket));
     client->actor = key->pair.public_key;
     client->is_signed_in = true;
 }

@@ -31,8 +31,13 @@ void reply_note(const struct apm2_reply *reply, uint32_t event, char *ret_text, 
 /* For so long one connection is read, at most, before others have their turn. */
 #define CLIENT_TURN_MS 2u
 
-/* As apm2_client_new. `is_observed` is that of struct client_target. */
-bool client_open(struct apm2_cluster *cluster, uint32_t node, bool is_observed,
+struct client_options {
+    bool is_observed;           /* as in struct client_target */
+    const struct apm2_key *key; /* the client signs in with it, unless it is NULL */
+};
+
+/* As apm2_client_new. */
+bool client_open(struct apm2_cluster *cluster, uint32_t node, struct client_options options,
                  struct apm2_client **ret_client, struct apm2_error_detail *ret_detail);
 /* Asks the node who the validators are, unless it was asked within the last ten seconds. */
 void client_follow(struct apm2_client *client);

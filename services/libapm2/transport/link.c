@@ -50,13 +50,11 @@ bool link_open(struct link *link, bool is_urgent, struct apm2_error_detail *ret_
     if (link->changed_ms == 0)
         link->changed_ms = link->opened_ms;
     bool is_open = client_open(link->cluster, member_index(&link->cluster->members, link->node),
-                               true, &link->client, &why);
+                               (struct client_options){true, link->key}, &link->client, &why);
     link->lacks_descriptors = !is_open && apm_err_named(why.error) == APM_ERR_NO_DESCRIPTORS;
     if (!is_open)
         return apm2_pass_on(ret_detail, &why);
     link->endpoint = endpoint_of(link);
-    if (link->key != NULL)
-        apm2_client_sign_in(link->client, link->key);
     return true;
 }
 

@@ -57,8 +57,12 @@ def lease_options(
     )
 
 
-def lease_proof(resource: str, nonce: str | int | None) -> ProofOptions:
+PROOF_PARTY = 1
+
+
+def lease_proof(resource: str, nonce: str | int | None, party: bool = False) -> ProofOptions:
     return ProofOptions(
+        flags=PROOF_PARTY if party else 0,
         resource=_values.text(resource, "the resource's name"),
         nonce=_values.optional_text(str(nonce) if isinstance(nonce, int) else nonce, "nonce"),
     )

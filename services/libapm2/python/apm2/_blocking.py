@@ -311,12 +311,14 @@ class Session(BaseSession):
         resource: str,
         nonce: str | int | None = None,
         *,
+        party: bool = False,
         namespace: str | None = None,
         timeout: Duration | None = 10,
     ) -> str:
         """A proof of who holds the resource now, or that nobody does, as the text of its file.
-        `nonce` is the verifier's. apm2_proof.verify checks it, with genesis alone."""
-        return self._prove(_base.lease_proof(resource, nonce), namespace, timeout)
+        `nonce` is the verifier's. apm2_proof.verify checks it, with genesis alone. `party` adds the
+        key and the member that took the lease, for verifiers newer than 0.3.0."""
+        return self._prove(_base.lease_proof(resource, nonce, party), namespace, timeout)
 
     def prove_record(
         self,

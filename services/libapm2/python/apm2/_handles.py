@@ -21,6 +21,7 @@ from typing import Any
 
 from . import _kept
 from ._errors import Closed
+from ._keys import name_source
 from ._library import Detail, library
 from ._values import Settings
 
@@ -124,7 +125,9 @@ class Link:
         self._is_complete = True
         detail = Detail()
         genesis, key = os.fsencode(settings.genesis), os.fsencode(settings.key)
-        detail.raise_unless(library.apm2_session_open(genesis, key, self.pointer, detail))
+        is_open = library.apm2_session_open(genesis, key, self.pointer, detail)
+        detail.text = name_source(detail.text, settings.key)
+        detail.raise_unless(is_open)
         if settings.ttl_ms is not None:
             library.apm2_session_set_ttl(self.pointer, settings.ttl_ms)
 

@@ -142,6 +142,7 @@ class ProofOptions(Structure):
         ("timeout_ms", c_uint64),
         ("object", c_char_p),
         ("without_voters", c_bool),
+        ("flags", c_uint64),
     ]
 
 
@@ -226,6 +227,8 @@ class ApprovalTask(Structure):
         ("reason", c_char_p),
         ("digest", c_char_p),
         ("includes_ended", c_bool),
+        ("includes_history", c_bool),
+        ("since_s", ctypes.c_uint32),
         ("timeout_ms", c_uint64),
     ]
 

@@ -130,7 +130,8 @@ def _reported(call: Call) -> Reported:
     if result["late"] > 0:
         text = (
             "earlier writes of this key came too late to count, because they were cut off for too "
-            "long or stamped before a removal: see observations.late()"
+            "long, stamped before a removal, or accepted by too few validators so far: "
+            "see observations.late()"
         )
         warnings.warn(text, RuntimeWarning, stacklevel=4)
     return Reported(result["nodes"], result["time_ms"], result["late"])

@@ -6,6 +6,7 @@ import math
 import os
 from typing import NamedTuple, TypeAlias
 
+from . import _keys
 from ._errors import Error
 from ._library import FOREVER, Detail, library
 
@@ -71,7 +72,7 @@ def settings(genesis: Path | None, key: Path | None, ttl: Duration | None) -> Se
     if ttl_ms in (0, FOREVER):
         raise ValueError("ttl has to be positive and finite")
     genesis = genesis or os.environ.get("APM2_CLUSTER")
-    key = key or os.environ.get("APM2_KEY")
+    key = _keys.find(os.fsdecode(key) if key else None)
     if not genesis or not key:
         raise Error("USAGE", "name a genesis file and a key, or set APM2_CLUSTER and APM2_KEY")
     if os.path.isdir(genesis):  # as the command takes it

@@ -385,11 +385,12 @@ class Session(BaseSession, _AsyncOnly):
         resource: str,
         nonce: str | int | None = None,
         *,
+        party: bool = False,
         namespace: str | None = None,
         timeout: Duration | None = 10,
     ) -> str:
         """See apm2.Session.prove_lease."""
-        return await self._prove(_base.lease_proof(resource, nonce), namespace, timeout)
+        return await self._prove(_base.lease_proof(resource, nonce, party), namespace, timeout)
 
     async def prove_record(
         self,
