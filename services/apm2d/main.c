@@ -10,6 +10,7 @@
 #include "common/platform/os/supervisor.h"
 #include "services/apm2d/host.h"
 #include "services/apm2d/watcher.h"
+#include "services/apm2d/options.h"
 
 static const char usage[] =
     "apm2d --config FILE              keeps the node alive that FILE configures\n"
@@ -19,18 +20,7 @@ static const char usage[] =
 
 int main(int argc, char **argv)
 {
-    const char *config = NULL, *service = NULL;
-    struct process_table_source source = {0};
-    const struct {
-        const char *name;
-        const char **value;
-    } flags[] = {
-        {"--config", &config},
-        {"--service", &service},
-        {"--dir", &source.dir},
-        {"--postgres", &source.postgres},
-    };
-    bool is_good = argc % 2 == 1;
+    struct apm2d_options options = {.config = NULL};
 
     if (argc == 2 && strcmp(argv[1], "--version") == 0) {
         (void)puts("apm2d " APM2_VERSION);
@@ -38,15 +28,9 @@ int main(int argc, char **argv)
     }
     if (argc == 3 && strcmp(argv[1], "--lend-sockets") == 0)
         return host_lend_sockets(argv[2]);
-    for (int i = 1; i + 1 < argc; i += 2) {
-        size_t j = 0;
-        while (j < N_ELEMENTS(flags) && strcmp(argv[i], flags[j].name) != 0)
-            j++;
-        if (j < N_ELEMENTS(flags))
-            *flags[j].value = argv[i + 1];
-        else
-            is_good = false;
-    }
+    const bool is_good = apm2d_options_read(argc, argv, &options);
+    const char *config = options.config, *service = options.service;
+    struct process_table_source source = options.source;
     bool is_host = config != NULL && source.dir == NULL && source.postgres == NULL;
     bool is_dev = config == NULL && source.dir != NULL && source.postgres != NULL;
     if (!is_good || (!is_host && (!is_dev || service != NULL))) {

@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 
 cd "$WORK" || fail "cannot enter $WORK"
+echo '{namespace: kernel, members: {}}' >members.yaml
 no_id=$(printf '%064d' 1)
 create="--output new.json --name x --card key.pem --t0-key key.pem --threshold 1"
 
@@ -44,6 +45,7 @@ declare -A arguments=(
     ["governance withdraw"]="0123abcd"
     ["namespace create"]="commands-3"
     ["namespace replace-root"]="kernel --grantee key.pem --keep-delegations"
+    ["namespace plan"]="members.yaml"
     ["namespace set"]="kernel --clock hlc"
     ["key new"]="--output new.pem"
     ["key public"]="key.pem"

@@ -13,6 +13,7 @@ extern char **environ;
 /* argv being read; `storage` takes the keys of key=value, of which there is never
  * more text than argv has. */
 struct scan {
+    const char *named_file;
     char **argv;
     int argc;
     int at;
@@ -46,12 +47,27 @@ static const char *keep_key(struct scan *scan, const char *text, size_t size)
     return kept;
 }
 
+static void note_repeat(struct scan *scan, const char *key, const char *earlier, const char *later)
+{
+    if (earlier != NULL && strcmp(earlier, later) != 0)
+        scan->flags->overridden = key;
+}
+
+static void set_file(struct scan *scan, const char *file)
+{
+    note_repeat(scan, "config", scan->named_file, file);
+    scan->flags->sources.file = scan->named_file = file;
+}
+
 static enum apm_err add_flag(struct scan *scan, const char *key, const char *value)
 {
     struct conf_sources *sources = &scan->flags->sources;
     if (sources->n_flags == CONF_FLAGS_MAX) {
         return refuse(scan, key, "too many settings on the command line");
     }
+    for (size_t i = 0; i < sources->n_flags; i++)
+        if (strcasecmp(sources->flags[i].key, key) == 0)
+            note_repeat(scan, key, sources->flags[i].value, value);
     sources->flags[sources->n_flags] = (struct conf_flag){key, value};
     sources->n_flags++;
     return APM_OK;
@@ -75,7 +91,7 @@ static enum apm_err read_valued(struct scan *scan, const char *argument)
         return err;
     }
     if (strcmp(argument, "--config") == 0 || strcmp(argument, "-c") == 0) {
-        scan->flags->sources.file = value;
+        set_file(scan, value);
         return APM_OK;
     }
     if (strcmp(argument, "--set") == 0) {
@@ -109,7 +125,7 @@ static enum apm_err read_argument(struct scan *scan)
         return APM_OK;
     }
     if (strncmp(argument, config, sizeof(config) - 1) == 0) {
-        scan->flags->sources.file = argument + sizeof(config) - 1;
+        set_file(scan, argument + sizeof(config) - 1);
         return APM_OK;
     }
     bool is_long = strncmp(argument, "--", 2) == 0 && argument[2] != 0;

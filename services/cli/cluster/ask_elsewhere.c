@@ -47,7 +47,7 @@ static bool open_chain(const struct cluster *cluster, struct apm2_cluster **ret_
         return false;
     if (cluster->members_dir[0] != 0)
         apm2_cluster_follow(*ret_chain, cluster->members_dir);
-    return cluster->actor_key[0] == 0 || session_key_read(cluster->actor_key, ret_key, ret_why);
+    return cluster->actor_key[0] == 0 || session_key_read(cluster, ret_key, ret_why);
 }
 
 enum apm_err ask_elsewhere(const struct cluster_node *node, const struct question *question,

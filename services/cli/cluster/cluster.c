@@ -12,6 +12,8 @@
 #include "common/pure/base/must.h"
 #include "services/cli/cluster/contexts.h"
 #include "services/cli/cluster/known_members.h"
+#include "services/cli/cluster/programs.h"
+#include "services/cli/line/key_source.h"
 
 static bool copy_text(char *out, size_t capacity, const char *text)
 {
@@ -89,6 +91,8 @@ enum apm_err cluster_no_node(const struct cluster *cluster, const char *name,
 /* A node installed on this host: its configuration has everything. */
 static enum apm_err open_host(struct cluster *cluster, struct command_error *error)
 {
+    if (programs_check_path(CLUSTER_HOST_CONFIG, error) != APM_OK)
+        return error->err;
     struct buf message;
     buf_init(&message, 4096);
     enum apm_err err = cluster_files_read_host(cluster, &message);
@@ -334,18 +338,29 @@ static enum apm_err find_cluster(const struct invocation *invocation, struct clu
     (void)command_fail(ret_error, APM_ERR_NOT_FOUND,
                        "no cluster found: looked in %s, %s and " CLUSTER_HOST_CONFIG,
                        contexts_path(), dir);
-    command_hint(ret_error, "apm2 dev up, or --cluster DIR for one in another place");
+    command_hint(ret_error, "%s",
+                 programs_are_installed()
+                     ? "apm2 dev up, or --cluster DIR for one in another place"
+                     : "name the cluster's genesis file with --cluster or APM2_CLUSTER; to run a "
+                       "node on this host, install the package apm2");
     return APM_ERR_NOT_FOUND;
 }
 
 enum apm_err cluster_open(const struct invocation *invocation, struct cluster *ret_cluster,
                           struct command_error *ret_error)
 {
-    const char *key = invocation->option[OPTION_key];
+    const char *key = invocation->option[OPTION_key], *named = getenv("APM2_KEY");
     enum apm_err err = find_cluster(invocation, ret_cluster, ret_error);
 
+    if (err == APM_OK && key == NULL && key_source_has_variable()) {
+        if (named != NULL && named[0] != 0)
+            return command_fail(ret_error, APM_ERR_USAGE,
+                                "both APM2_KEY and " KEY_SOURCE_VARIABLE
+                                " are set; unset one of them, or choose with --key");
+        key = KEY_SOURCE_VARIABLE_NAME;
+    }
     if (err == APM_OK && key == NULL && ret_cluster->actor_key[0] == 0)
-        key = getenv("APM2_KEY");
+        key = named;
     if (err == APM_OK && key != NULL &&
         !copy_text(ret_cluster->actor_key, sizeof(ret_cluster->actor_key), key))
         return command_fail(ret_error, APM_ERR_USAGE, "%s: the key's path is too long",

@@ -8,6 +8,8 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
+#include "common/pure/event/joint.h"
+#include "services/cli/cluster/key_names.h"
 #include "services/cli/cluster/reading.h"
 #include "services/cli/output/output_text.h"
 #include "common/platform/json/json_show.h"
@@ -33,6 +35,14 @@ static void cell_text(const json_t *value, char out[SCALAR_BYTES])
             return;
         size += (size_t)n;
     }
+}
+
+static bool is_joint_root(const char *column, const json_t *value)
+{
+    struct key key;
+
+    return (strcmp(column, "subject") == 0 || strcmp(column, "key") == 0) &&
+           json_hex(value, sizeof(key), key.b) && key_eq(&key, &joint_root_key);
 }
 
 static bool is_time(const char *column)
@@ -71,12 +81,14 @@ struct row {
 
 struct rows {
     const struct object_list *list;
-    bool is_json;
+    struct key_namer *namer; /* NULL: the objects have their names already */
+    bool is_json, has_last_column, has_names;
     struct row *all;
     size_t n, capacity;
 };
 
-static char *cells_of(const struct object_list *list, const json_t *object)
+/* The name's cell follows those of the columns. */
+static char *cells_of(const struct object_list *list, const json_t *object, const json_t *name)
 {
     char cells[TABLE_COLUMNS_MAX * SCALAR_BYTES];
     size_t size = 0;
@@ -84,9 +96,26 @@ static char *cells_of(const struct object_list *list, const json_t *object)
     for (uint32_t i = 0; i < list->n_columns; i++) {
         const json_t *value = json_object_get(object, list->columns[i]);
         (is_time(list->columns[i]) ? time_text : cell_text)(value, cells + size);
+        if (is_joint_root(list->columns[i], value))
+            memcpy(cells + size, JOINT_ROOT_TEXT, sizeof(JOINT_ROOT_TEXT));
         size += strlen(cells + size) + 1;
     }
-    return memcpy(mem_new(size, 1), cells, size);
+    const char *text = json_is_string(name) ? json_string_value(name) : "-";
+    char *all = mem_new(size + strlen(text) + 1, 1);
+    memcpy(mempcpy(all, cells, size), text, strlen(text) + 1);
+    return all;
+}
+
+static const json_t *name_of(const struct rows *rows, json_t *object)
+{
+    char member[SCALAR_BYTES];
+
+    if (rows->list->named == NULL)
+        return NULL;
+    if (rows->namer != NULL)
+        return key_namer_add(rows->namer, object, rows->list->named);
+    (void)snprintf(member, sizeof(member), "%s_name", rows->list->named);
+    return json_object_get(object, member);
 }
 
 static void rows_add(struct rows *rows, const json_t *objects)
@@ -94,18 +123,25 @@ static void rows_add(struct rows *rows, const json_t *objects)
     const struct object_list *list = rows->list;
     const bool is_sorted = list->sort_key != NULL && (list->sorts_json || !rows->is_json);
 
+    if (list->named != NULL && rows->namer != NULL)
+        key_namer_prepare(rows->namer, objects, list->named);
     if (rows->all == NULL || rows->n + json_array_size(objects) > rows->capacity) {
         rows->capacity = 2 * (rows->n + json_array_size(objects)) + 1;
         rows->all = mem_resize(rows->all, rows->capacity * sizeof(*rows->all));
     }
     for (size_t i = 0; i < json_array_size(objects); i++) {
-        const json_t *object = json_array_get(objects, i);
+        json_t *object = json_array_get(objects, i);
         if (list->keeps != NULL && !list->keeps(list->context, object))
             continue;
-        char *text = rows->is_json ? json_show(object, JSON_INDENT(2)) : cells_of(list, object);
+        const json_t *name = name_of(rows, object);
+        rows->has_names |= name != NULL;
+        char *text =
+            rows->is_json ? json_show(object, JSON_INDENT(2)) : cells_of(list, object, name);
         MUST(text != NULL);
         rows->all[rows->n] = (struct row){is_sorted ? list->sort_key(object) : NULL, text, rows->n};
         rows->n++;
+        rows->has_last_column |=
+            json_object_get(object, list->columns[list->n_columns - 1]) != NULL;
     }
 }
 
@@ -143,10 +179,15 @@ static void print_table(const struct rows *rows)
         header_text(list->columns[j], header_texts[j]);
         headers[j] = header_texts[j];
     }
-    table_init(&table, headers, list->n_columns);
+    const uint32_t n_shown = list->n_columns - (list->hides_empty_last && !rows->has_last_column);
+    MUST(list->n_columns < TABLE_COLUMNS_MAX);
+    headers[n_shown] = "KEY NAME";
+    table_init(&table, headers, n_shown + rows->has_names);
+    table.is_whole = rows->has_names;
     for (size_t i = 0; i < rows->n; i++) {
-        for (uint32_t j = 0; j < list->n_columns; j++)
+        for (uint32_t j = 0; j <= list->n_columns; j++)
             cells[j] = j == 0 ? rows->all[i].text : cells[j - 1] + strlen(cells[j - 1]) + 1;
+        cells[n_shown] = cells[list->n_columns];
         table_add(&table, cells);
     }
     table_print(&table);
@@ -201,6 +242,7 @@ static enum apm_err ask_all(struct reading *reading, struct rows *rows, json_t *
         err = reading_next(reading, &page, error);
         if (err != APM_OK)
             break;
+        rows->namer->takes_one_node = reading->shortfall != NULL;
         rows_add(rows, json_object_get(page, list->verb));
         json_t *next = json_object_get(page, "next");
         if (next == NULL) {
@@ -256,7 +298,8 @@ static void note_absence(const struct object_list *list, struct command_error *e
 int list_objects(const struct invocation *invocation, const struct object_list *list)
 {
     struct command_error error = {0};
-    struct rows rows = {.list = list, .is_json = say_is_json(invocation)};
+    struct key_namer namer = {.invocation = invocation};
+    struct rows rows = {.list = list, .namer = &namer, .is_json = say_is_json(invocation)};
     json_t *args = args_of(invocation, list), *body = NULL;
     struct reading reading = {.invocation = invocation,
                               .request = {list->service, list->verb, args}};
@@ -272,6 +315,7 @@ int list_objects(const struct invocation *invocation, const struct object_list *
     reading_end(&reading, &error);
     json_decref(args);
     json_decref(body);
+    key_namer_release(&namer);
     rows_release(&rows);
     return say_error(invocation, &error);
 }

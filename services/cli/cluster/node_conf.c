@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
+#include "services/cli/cluster/programs.h"
 #include "services/cli/line/parse_value.h"
 
 static enum apm_err find_node(const struct invocation *invocation, struct cluster_node *ret_node,
@@ -41,6 +42,8 @@ enum apm_err node_conf_open(const struct invocation *invocation, struct cluster_
                             struct conf **ret_conf, struct command_error *ret_error)
 {
     enum apm_err err = find_node(invocation, ret_node, ret_error);
+    if (err == APM_OK)
+        err = programs_check_path(ret_node->config, ret_error);
     if (err != APM_OK)
         return err;
 

@@ -1,5 +1,6 @@
 #include "services/cli/cluster/programs.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -105,7 +106,7 @@ static enum apm_err not_found(const char *program, struct command_error *error)
 {
     (void)command_fail(error, APM_ERR_CONFIG, "%s is missing from this program's directory",
                        program);
-    command_hint(error, "ninja -C build, or install all of APM2");
+    command_hint(error, PROGRAMS_INSTALL_HINT);
     return APM_ERR_CONFIG;
 }
 
@@ -121,4 +122,22 @@ enum apm_err programs_find(const struct cluster *existing, struct programs *ret_
             return not_found(program, ret_error);
     }
     return find_postgres(stored_version(existing), ret_programs, ret_error);
+}
+
+bool programs_are_installed(void)
+{
+    char path[PROGRAM_PATH_MAX];
+
+    return program_find("apm2d", "apm2d", path);
+}
+
+enum apm_err programs_check_path(const char *path, struct command_error *ret_error)
+{
+    if (access(path, F_OK) == 0 || errno != ENOENT || programs_are_installed())
+        return APM_OK;
+    (void)command_fail(ret_error, APM_ERR_CONFIG,
+                       "this needs a server, but this host has only the apm2 command, and no %s",
+                       path);
+    command_hint(ret_error, PROGRAMS_INSTALL_HINT);
+    return APM_ERR_CONFIG;
 }

@@ -74,7 +74,7 @@ static enum apm_err open_as(const struct invocation *invocation, const struct cl
     setup.is_only_node |= self.local_socket != NULL;
     if (apm2_cluster_open(cluster->genesis, &self.chain, &why) &&
         (setup.key != NULL || self.local_socket != NULL ||
-         session_key_read(cluster->actor_key, &own_key, &why))) {
+         session_key_read(cluster, &own_key, &why))) {
         setup.cluster = self.chain;
         setup.stretch_max_ms = has_option(invocation, OPTION_timeout) ? 0 : APM2_FOREVER;
         setup.key = setup.key != NULL ? setup.key : own_key;

@@ -7,6 +7,7 @@
 #include "common/platform/keys/passphrase.h"
 #include "common/platform/os/log.h"
 #include "common/platform/service/admin.h"
+#include "services/cli/line/key_file.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
@@ -188,7 +189,7 @@ static bool has_key(const struct reading *reading, const struct cluster *cluster
     if (reading->key != NULL || path[0] == 0)
         return reading->key != NULL;
     return !is_node_here || is_strict(reading) || passphrase_is_given() ||
-           !keyfile_is_encrypted(path);
+           key_file_protection(path) != KEYFILE_ENCRYPTED;
 }
 
 static enum apm_err begin(struct reading *reading, json_t **ret_page, struct command_error *error)

@@ -6,7 +6,7 @@
 
 static const char *const columns[] = {
     "id",     "state",      "rights", "parent",     "resource_prefix", "expires_ms",
-    "leases", "leases_max", "actors", "actors_max", "subject"};
+    "leases", "leases_max", "actors", "actors_max", "subject",         "member"};
 
 /* Most leases first, then most actors, then the least depth. */
 static char *by_room(const json_t *capability)
@@ -20,6 +20,8 @@ int cmd_capability_list(const struct invocation *invocation)
 {
     return list_objects(invocation, &(struct object_list){.verb = "capabilities",
                                                           .columns = columns,
+                                                          .named = "subject",
                                                           .n_columns = N_ELEMENTS(columns),
+                                                          .hides_empty_last = true,
                                                           .sort_key = by_room});
 }

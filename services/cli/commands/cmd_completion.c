@@ -9,7 +9,7 @@
 static void print_options(option_set options, const char *before, const char *between)
 {
     for (uint32_t i = 0; i < OPTION_END; i++) {
-        if ((options & OPTION_BIT(i)) == 0)
+        if (!options((enum option)i))
             continue;
         char text[OPTION_TEXT_BYTES];
         help_option_text((enum option)i, text);
@@ -64,7 +64,7 @@ static void print_bash(void)
         (void)fputs(") ;;\n", stdout);
     }
     (void)fputs("    esac\n    words+=(", stdout);
-    print_options(COMMON_OPTIONS, "", " ");
+    print_options(option_is_common, "", " ");
     (void)fputs(")\n    mapfile -t COMPREPLY < <(compgen -W \"${words[*]}\" -- \"$at\")\n}\n"
                 "complete -o default -F _apm2 apm2\n",
                 stdout);

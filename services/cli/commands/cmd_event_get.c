@@ -1,5 +1,6 @@
 #include <stdio.h>
 
+#include "services/cli/cluster/key_names.h"
 #include "services/cli/cluster/reading.h"
 #include "services/cli/ledger/archive_record.h"
 #include "services/cli/line/parse_value.h"
@@ -34,8 +35,9 @@ static enum apm_err make_args(const struct invocation *invocation, json_t **ret_
 static void print_event(size_t i, const json_t *event)
 {
     char *payload = json_show(json_object_get(event, "payload"), JSON_COMPACT);
-    (void)printf("event %zu: %s %s %s\n", i + 1, json_text(event, "type"),
-                 json_text(event, "outcome"), payload != NULL ? payload : "");
+    (void)printf("event %zu: %s %s %s%s\n", i + 1, json_text(event, "type"),
+                 json_text(event, "outcome"), payload != NULL ? payload : "",
+                 json_object_get(event, "acts_for") != NULL ? ", by T0" : "");
     free(payload);
 }
 
@@ -82,6 +84,24 @@ static int print_from_archive(const struct invocation *invocation)
     return is_refused ? say_error(invocation, &error) : 0;
 }
 
+static int print_from_cluster(const struct invocation *invocation, const json_t *args)
+{
+    struct reading reading = {.invocation = invocation, .request = {NULL, "event_get", args}};
+    struct command_error error = {0};
+    json_t *body = NULL;
+
+    if (reading_next(&reading, &body, &error) == APM_OK) {
+        struct key_namer namer = {.invocation = invocation,
+                                  .takes_one_node = reading.shortfall != NULL};
+        key_namer_add_to_record(&namer, body);
+        key_namer_release(&namer);
+        (say_is_json(invocation) ? output_json : print_text)(body);
+    }
+    json_decref(body);
+    reading_end(&reading, &error);
+    return say_error(invocation, &error);
+}
+
 int cmd_event_get(const struct invocation *invocation)
 {
     struct command_error error = {0};
@@ -93,7 +113,7 @@ int cmd_event_get(const struct invocation *invocation)
         return say_error(invocation, &error);
     if (has_option(invocation, OPTION_stale))
         (void)json_object_set_new(args, "stale", json_true());
-    int code = read_and_print(invocation, &(struct request){NULL, "event_get", args}, print_text);
+    int code = print_from_cluster(invocation, args);
     json_decref(args);
     return code;
 }

@@ -30,7 +30,7 @@ static void print_section(const char *title)
 static void print_options(option_set options)
 {
     for (uint32_t i = 0; i < OPTION_END; i++) {
-        if ((options & OPTION_BIT(i)) == 0)
+        if (!options((enum option)i))
             continue;
         char text[OPTION_TEXT_BYTES];
         help_option_text((enum option)i, text);
@@ -67,7 +67,7 @@ int cmd_man(const struct invocation *invocation)
         print_options(command->options);
     }
     (void)fputs(".SH OPTIONS\nWith every command:\n", stdout);
-    print_options(COMMON_OPTIONS);
+    print_options(option_is_common);
     (void)fputs(".SH EXIT STATUS\n" HELP_EXIT_CODES ".\n", stdout);
     return 0;
 }

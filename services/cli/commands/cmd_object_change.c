@@ -97,7 +97,7 @@ static enum apm_err read_json(const char *path, json_t **ret_json, struct comman
     struct buf text = {0};
     enum apm_err err;
 
-    if (path[strspn(path, " \t\r\n")] == '{') {
+    if (path[strspn(path, " \t\r\n")] == '{' || json_input_is_pasted(path)) {
         err = json_input_parse(span_of(path, strlen(path)), 0, ret_json, &detail);
     } else if (strcmp(path, "-") != 0) {
         err = json_input_file(path, FILE_BYTES_MAX, 0, ret_json, &detail);

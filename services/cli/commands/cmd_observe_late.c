@@ -7,8 +7,14 @@
 /* Nodes of 0.3.0 give no reason, and know only the horizon. */
 static const char *reason_of(const json_t *late)
 {
-    return strcmp(json_text(late, "reason"), "removed") == 0 ? "stamped before a removal"
-                                                             : "cut off beyond the horizon";
+    const char *reason = json_text(late, "reason");
+
+    if (strcmp(reason, "unconfirmed") == 0)
+        return "too few validators have accepted it so far";
+    if (strcmp(reason, "refused") == 0)
+        return "not accepted in this joint namespace";
+    return strcmp(reason, "removed") == 0 ? "stamped before a removal"
+                                          : "cut off beyond the horizon";
 }
 
 static void print(struct observer *observer, struct table *table, const json_t *items)

@@ -45,7 +45,7 @@ static void print_table(struct listing *listing)
             cells[j] = texts[j];
         }
         const struct key_label author = observer_author(&listing->authors, row);
-        if (json_object_get(listing->authors.names, json_text(row, "author")) != NULL)
+        if (observer_name(&listing->authors, json_text(row, "author")) != NULL)
             cells[AUTHOR_COLUMN] = author.text;
         char *payload = observer_text(json_object_get(row, "payload"));
         cells[N_ELEMENTS(columns) - 1] = payload;
@@ -206,7 +206,7 @@ static int list_history(const struct invocation *invocation)
     }
     genesis_destroy(&listing.genesis);
     json_decref(listing.rows);
-    json_decref(listing.authors.names);
+    key_namer_release(&listing.authors.namer);
     return err == APM_OK ? 0 : say_error(invocation, &error);
 }
 

@@ -7,6 +7,7 @@
 #include "common/platform/db/conninfo.h"
 #include "common/platform/os/listener.h"
 #include "services/cli/cluster/node_conf.h"
+#include "services/cli/cluster/programs.h"
 #include "services/cli/host/node_card.h"
 #include "services/cli/host/host_database.h"
 #include "services/cli/host/settings_file.h"
@@ -147,6 +148,8 @@ enum apm_err host_setup(const struct invocation *invocation, const char *id, str
     struct error_detail flaw;
     struct plan plan;
 
+    if (programs_check_path(host.option[OPTION_config], ret_error) != APM_OK)
+        return ret_error->err;
     if (db != NULL && conninfo_check(db, &flaw) != APM_OK)
         return command_fail(ret_error, APM_ERR_DB_UNREACHABLE, "--db: %s", flaw.text);
     enum apm_err err = choose(invocation, id, &plan, ret_error);

@@ -161,7 +161,8 @@ enum apm_err file_fence_enter(const char *dir, uint64_t token, struct command_er
             "the lease with token %llu is over: the directory \"%s\" has seen the newer token %llu",
             (unsigned long long)token, dir, (unsigned long long)fence.newest);
         /* Shows that grant. If there is none, the file is wrong. */
-        command_hint(ret_error, "apm2 event get --token %llu", (unsigned long long)fence.newest);
+        command_hint(ret_error, "apm2 event get --token %llu  # add the lease's --namespace",
+                     (unsigned long long)fence.newest);
     }
     if (err == APM_OK)
         warn_of_network(&fence, dir);

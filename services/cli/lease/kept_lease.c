@@ -226,7 +226,8 @@ static void complain(struct kept_lease *lease)
         report_renewal(lease);
         (void)fprintf(stderr,
                       "apm2: the lease on %s is not renewed; if its key was replaced, put the new "
-                      "one in the old one's place\n",
+                      "one in the old one's place. If its capability was revoked, the lease may "
+                      "have ended already\n",
                       resource);
     } else if (!attempt->held_state.is_refused && attempt->has_complained) {
         (void)fprintf(stderr, "apm2: the lease on %s is renewed again\n", resource);
@@ -336,10 +337,11 @@ static void release(struct kept_lease *lease)
         return; /* or it had ended */
     uint64_t expires_ms = attempt->held_state.lease.expires_ms;
     lease_time_text(expires_ms, until);
-    (void)fprintf(
-        stderr, "apm2: the lease on %s is perhaps not released: no node has said so; it %s at %s\n",
-        lease->call.resource, expires_ms > clock_wall_ms() ? "ends by itself" : "was due to end",
-        until);
+    (void)fprintf(stderr,
+                  "apm2: the lease on %s is perhaps not released: no node has said so; it %s at %s "
+                  "at the latest\n",
+                  lease->call.resource,
+                  expires_ms > clock_wall_ms() ? "ends by itself" : "was due to end", until);
 }
 
 /* Closing the session takes back a request, and releases a lease whose time has run out here: a

@@ -40,6 +40,44 @@ bool has_option(const struct invocation *invocation, enum option option)
     return invocation->option[option] != NULL;
 }
 
+static bool overrides(enum option option, const char *earlier, const char *later)
+{
+    if (strcmp(earlier, later) == 0)
+        return false;
+    if (option == OPTION_parameter)
+        return strncmp(earlier, later, strcspn(earlier, "=") + 1) == 0;
+    return !option_is_repeated(option);
+}
+
+static bool is_overridden(const struct invocation *invocation, enum option option)
+{
+    for (uint32_t later = 0; later < invocation->n_repeats; later++)
+        for (uint32_t i = 0; i < later && invocation->repeats[later].option == option; i++)
+            if (invocation->repeats[i].option == option &&
+                overrides(option, invocation->repeats[i].value, invocation->repeats[later].value))
+                return true;
+    return false;
+}
+
+struct override_warning command_find_overrides(const struct invocation *invocation)
+{
+    struct override_warning warning = {""};
+    char name[OPTION_NAME_BYTES];
+
+    for (uint32_t i = 0; i < OPTION_END; i++) {
+        if (!is_overridden(invocation, (enum option)i))
+            continue;
+        const size_t size = strlen(warning.text);
+        option_spell((enum option)i, name);
+        (void)snprintf(warning.text + size, sizeof(warning.text) - size,
+                       "%s--%s is given more than once%s, and only the last value is used%s",
+                       size > 0 ? "; " : "", name, i == OPTION_parameter ? " for one name" : "",
+                       i == OPTION_actor_key ? " (for several organisations, use --actor-key t0)"
+                                             : "");
+    }
+    return warning;
+}
+
 /* After an unquoted connection string, any stray word may be a piece of its password. */
 static struct quote quote_stray(const struct parse *parse, const char *word)
 {
@@ -114,8 +152,7 @@ static uint32_t find_command(struct parse *parse)
 static struct suggestion option_meant(struct parse *parse, const char *name, size_t n)
 {
     bool is_known = find_command(parse) > 0;
-    return suggest_option(
-        name, n, is_known ? parse->invocation->command->options | COMMON_OPTIONS : ~(option_set)0);
+    return suggest_option(name, n, is_known ? parse->invocation->command->options : NULL);
 }
 
 static enum parse_verdict give(struct parse *parse, enum option option, const char *value)
@@ -262,8 +299,8 @@ static enum parse_verdict check_options(struct parse *parse)
 {
     const struct invocation *invocation = parse->invocation;
     for (uint32_t i = 0; i < OPTION_END; i++) {
-        if (invocation->option[i] == NULL ||
-            ((invocation->command->options | COMMON_OPTIONS) & OPTION_BIT(i)))
+        if (invocation->option[i] == NULL || invocation->command->options((enum option)i) ||
+            option_is_common((enum option)i))
             continue;
         char name[OPTION_NAME_BYTES];
         option_spell((enum option)i, name);
@@ -282,7 +319,9 @@ static enum parse_verdict take_positionals(struct parse *parse, uint32_t n_words
         invocation->args[invocation->n_args++] = parse->words[i];
     if (has_option(invocation, OPTION_help))
         return PARSE_OK;
-    bool needs_program = strstr(command->positionals, "-- ") != NULL;
+    bool needs_program =
+        strstr(command->positionals, "-- ") != NULL &&
+        (invocation->program != NULL || strstr(command->positionals, "[-- ") == NULL);
     bool has_program = invocation->program != NULL && invocation->program[0] != NULL;
     if (invocation->n_args < command->min || (needs_program && !has_program))
         return bad(parse, "\"%s\" needs %s", command->words, command->positionals);

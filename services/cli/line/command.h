@@ -15,11 +15,20 @@
 enum option { OPTIONS(OPTION_ENUM) OPTION_END };
 #undef OPTION_ENUM
 
-/* A set of options, one bit each. */
-typedef unsigned __int128 option_set;
-#define OPTIONS_MAX 128
-#define OPT(name) OPTION_BIT(OPTION_##name)
-#define OPTION_BIT(option) ((option_set)1 << (option))
+/* A set of options is a function that tests for its members. OPTION_SET defines one from a union in
+ * commands.def. */
+typedef bool (*option_set)(enum option option);
+#define OPT(name) ((unsigned)(option == OPTION_##name))
+#define OPTION_SET(name, members)                                                                  \
+    bool name(enum option option)                                                                  \
+    {                                                                                              \
+        (void)option;                                                                              \
+        return (members) != 0;                                                                     \
+    }
+
+bool option_is_common(enum option option);
+bool option_is_repeated(enum option option);
+bool option_set_is_empty(option_set set);
 
 /* Options that may be repeated keep every value in order. */
 #define REPEATS_MAX 128u
@@ -78,8 +87,15 @@ bool has_option(const struct invocation *invocation, enum option option);
 /* Is this one of the values that were given for the option? */
 bool has_value(const struct invocation *invocation, enum option option, const char *value);
 
-/* Options that it does not work without. */
-option_set command_required(const struct command *command);
+/* Names the options of which a later value has replaced a different one; empty if there is none.
+ * It shows no value, because values may be secret. */
+struct override_warning {
+    char text[PARSE_MESSAGE_BYTES];
+};
+struct override_warning command_find_overrides(const struct invocation *invocation);
+
+/* Whether it does not work without the option. */
+bool command_requires(const struct command *command, enum option option);
 
 /* The title of the command's group. A group's commands are adjacent in command_table. */
 const char *command_group_title(const struct command *command);

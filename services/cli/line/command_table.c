@@ -6,28 +6,42 @@
 const struct option_info option_table[OPTION_END] = {OPTIONS(OPTION_ROW)};
 #undef OPTION_ROW
 
-_Static_assert(OPTION_END <= OPTIONS_MAX, "a set holds every option");
+OPTION_SET(option_is_common, COMMON_OPTIONS)
+OPTION_SET(option_is_repeated, REPEATED_OPTIONS)
+
+#define COMMAND_OPTIONS(name, words, positionals, min, max, options, summary, details)             \
+    static OPTION_SET(options_of_##name, options)
+COMMANDS(COMMAND_OPTIONS)
+#undef COMMAND_OPTIONS
 
 #define COMMAND_ROW(name, words, positionals, min, max, options, summary, details)                 \
-    {words, positionals, min, max, options, summary, details, cmd_##name},
+    {words, positionals, min, max, options_of_##name, summary, details, cmd_##name},
 const struct command command_table[] = {COMMANDS(COMMAND_ROW)};
 #undef COMMAND_ROW
 
 const uint32_t n_commands = N_ELEMENTS(command_table);
 
-option_set command_required(const struct command *command)
+bool option_set_is_empty(option_set set)
 {
-#define REQUIRED_ROW(name, options) {cmd_##name, options},
-    static const struct {
+    for (enum option option = 0; option < OPTION_END; option++)
+        if (set(option))
+            return false;
+    return true;
+}
+
+bool command_requires(const struct command *command, enum option option)
+{
+#define REQUIRED_ROW(name, options) {cmd_##name, (options) != 0},
+    const struct {
         int (*run)(const struct invocation *invocation);
-        option_set options;
+        bool is_required;
     } rows[] = {REQUIRED_OPTIONS(REQUIRED_ROW)};
 #undef REQUIRED_ROW
     for (size_t i = 0; i < N_ELEMENTS(rows); i++) {
         if (rows[i].run == command->run)
-            return rows[i].options;
+            return rows[i].is_required;
     }
-    return 0;
+    return false;
 }
 
 const char *command_group_title(const struct command *command)

@@ -1,9 +1,12 @@
 #include "services/cli/line/dispatch.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/platform/keys/ssh_agent.h"
 #include "common/platform/os/buf.h"
 #include "services/cli/line/help.h"
+#include "services/cli/line/key_source.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/line/say.h"
 #include "services/cli/line/terminal.h"
@@ -22,21 +25,33 @@ static int help_group(const struct invocation *invocation, const char *words)
 /* "--holder NAME --ttl TIME": what is required and was not given. */
 static void list_missing(const struct invocation *invocation, struct buf *ret_text)
 {
-    option_set required = command_required(invocation->command);
     for (uint32_t i = 0; i < OPTION_END; i++) {
         char text[OPTION_TEXT_BYTES];
-        if ((required & OPTION_BIT(i)) == 0 || has_option(invocation, (enum option)i))
+        if (!command_requires(invocation->command, (enum option)i) ||
+            has_option(invocation, (enum option)i))
             continue;
         help_option_text((enum option)i, text);
         (void)buf_printf(ret_text, "%s%s", ret_text->size > 0 ? " " : "", text);
     }
 }
 
+/* The command itself reports a bad --timeout. */
+static void limit_agent(const struct invocation *invocation)
+{
+    uint64_t timeout_ms = 0;
+
+    if (parse_timeout(invocation, 0, &timeout_ms, &(struct command_error){0}) == APM_OK &&
+        timeout_ms > 0)
+        ssh_agent_set_timeout(timeout_ms);
+}
+
 static int run_command(const struct invocation *invocation)
 {
     struct command_error error = {0};
-    if (parse_check_names(invocation, &error) != APM_OK)
+    if (parse_check_names(invocation, &error) != APM_OK ||
+        key_source_check_stdin(invocation, &error) != APM_OK)
         return say_error(invocation, &error);
+    limit_agent(invocation);
 
     struct buf missing;
     buf_init(&missing, KIB);
@@ -46,6 +61,32 @@ static int run_command(const struct invocation *invocation)
                                                   invocation->command->words, buf_str(&missing));
     buf_release(&missing);
     return exit_code;
+}
+
+/* A repeated option is no error, because scripts override their own defaults in this way. With
+ * --json they read a failure's standard error as one object, which then holds the warning. */
+static int run_and_warn(const struct invocation *invocation)
+{
+    const struct override_warning warning = command_find_overrides(invocation);
+    const bool warns_first = !say_is_json(invocation) || invocation->program != NULL;
+
+    if (warning.text[0] != 0 && warns_first)
+        (void)fprintf(stderr, "apm2: warning: %s\n", warning.text);
+    const int exit_code = run_command(invocation);
+    if (warning.text[0] != 0 && !warns_first && exit_code == 0)
+        (void)fprintf(stderr, "apm2: warning: %s\n", warning.text);
+    return exit_code;
+}
+
+/* A login's key has rights in one namespace, so that is the default of what it signs. */
+static void default_to_login(struct invocation *invocation)
+{
+    const char *space = getenv("APM2_LOGIN_NAMESPACE");
+
+    if (space != NULL && space[0] != 0 && invocation->command->options(OPTION_key) &&
+        invocation->command->options(OPTION_namespace) && !has_option(invocation, OPTION_key) &&
+        !has_option(invocation, OPTION_namespace))
+        invocation->option[OPTION_namespace] = space;
 }
 
 static int run(int argc, char **argv, struct invocation *invocation)
@@ -66,7 +107,8 @@ static int run(int argc, char **argv, struct invocation *invocation)
     }
     if (is_help)
         return help_print(stdout, invocation->command);
-    return run_command(invocation);
+    default_to_login(invocation);
+    return run_and_warn(invocation);
 }
 
 /* A result that never left the process is no success, whatever the command did. */
@@ -86,6 +128,8 @@ int dispatch(int argc, char **argv)
 {
     struct invocation invocation;
     terminal_guard();
+    key_source_begin();
     int exit_code = run(argc, argv, &invocation);
+    key_source_end();
     return finish(&invocation, exit_code);
 }

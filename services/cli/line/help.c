@@ -70,7 +70,7 @@ static void print_options(FILE *out, const char *title, option_set options)
 {
     (void)fprintf(out, "\n%s:\n", title);
     for (uint32_t i = 0; i < OPTION_END; i++) {
-        if ((options & OPTION_BIT(i)) == 0)
+        if (!options((enum option)i))
             continue;
         char text[OPTION_TEXT_BYTES], label[OPTION_TEXT_BYTES + 8];
         help_option_text((enum option)i, text);
@@ -88,6 +88,8 @@ static void print_usage(FILE *out, const struct command *command)
     static const char label[] = "usage: apm2", options[] = "[options]";
     struct paragraph usage = paragraph_begin(out, label, sizeof(label));
     const char *program = strstr(command->positionals, " -- ");
+    if (program == NULL)
+        program = strstr(command->positionals, " [-- ");
     size_t size =
         program != NULL ? (size_t)(program - command->positionals) : strlen(command->positionals);
 
@@ -96,12 +98,12 @@ static void print_usage(FILE *out, const struct command *command)
         paragraph_add(&usage, command->positionals, size);
     for (uint32_t i = 0; i < OPTION_END; i++) {
         char text[OPTION_TEXT_BYTES];
-        if ((command_required(command) & OPTION_BIT(i)) == 0)
+        if (!command_requires(command, (enum option)i))
             continue;
         help_option_text((enum option)i, text);
         paragraph_add(&usage, text, strlen(text));
     }
-    if (command->options != 0)
+    if (!option_set_is_empty(command->options))
         paragraph_add(&usage, options, strlen(options));
     if (program != NULL)
         paragraph_add(&usage, program + 1, strlen(program + 1));
@@ -120,9 +122,9 @@ int help_print(FILE *out, const struct command *command)
         (void)fputc('\n', out);
         print_paragraph(out, "", 0, command->details);
     }
-    if (command->options != 0)
+    if (!option_set_is_empty(command->options))
         print_options(out, "Options", command->options);
-    print_options(out, "Options of every command", COMMON_OPTIONS);
+    print_options(out, "Options of every command", option_is_common);
     return 0;
 }
 
@@ -185,7 +187,7 @@ int help_print_overview(FILE *out, bool is_all)
     (void)fputs("apm2 - use and operate an APM2 cluster\n\nusage: apm2 COMMAND [options]\n", out);
     print_commands(out, &(struct selection){.is_main_only = !is_all});
     if (is_all) {
-        print_options(out, "Options of every command", COMMON_OPTIONS);
+        print_options(out, "Options of every command", option_is_common);
         (void)fputs("\nExit codes:\n" HELP_EXIT_CODES "\n", out);
     }
     (void)fputs("\n`apm2 help COMMAND` explains one command.\n", out);

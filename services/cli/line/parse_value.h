@@ -40,4 +40,10 @@ const char *parse_prefix(const struct invocation *invocation);
 WARN_UNUSED enum apm_err parse_timeout(const struct invocation *invocation, uint64_t default_ms,
                                        uint64_t *ret_ms, struct command_error *ret_error);
 
+/* Whether the assignment is about the room, whatever follows its "=". */
+bool parse_names_room(const char *assignment);
+/* Reads "room=1.5GiB", and rounds it up to whole MiB. */
+WARN_UNUSED enum apm_err parse_room(const char *assignment, uint32_t *ret_mib,
+                                    struct command_error *ret_error);
+
 #endif

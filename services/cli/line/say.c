@@ -49,8 +49,9 @@ bool say_has_progress(void)
     return isatty(STDERR_FILENO) == 1 && term != NULL && strcmp(term, "dumb") != 0;
 }
 
-static void say_json(const struct command_error *error)
+static void say_json(const struct invocation *invocation, const struct command_error *error)
 {
+    const struct override_warning warning = command_find_overrides(invocation);
     json_t *object =
         json_pack("{s:s, s:s}", "code", apm_err_name(error->err), "message", error->message);
     if (object == NULL)
@@ -59,6 +60,8 @@ static void say_json(const struct command_error *error)
         (void)json_object_set_new(object, "hint", json_string(error->hint));
     if (json_array_size(error->causes) > 0)
         (void)json_object_set(object, "causes", error->causes);
+    if (warning.text[0] != 0)
+        (void)json_object_set_new(object, "warning", json_string(warning.text));
     (void)json_dumpf(object, stderr, JSON_COMPACT);
     (void)fputc('\n', stderr);
     json_decref(object);
@@ -76,7 +79,8 @@ static const char *usual_hint(enum apm_err err)
         {APM_ERR_DB_FAILED, "apm2 doctor"},
         {APM_ERR_DB_DAMAGED, "apm2 ledger repair"},
         {APM_ERR_CONFIG, "apm2 doctor"},
-        {APM_ERR_KEY_FILE, "correct the key file, or name another one"},
+        /* The cause may also be an ssh-agent, a passphrase, a pipe or a variable. */
+        {APM_ERR_KEY_FILE, "fix this and try again, or use another key"},
         {APM_ERR_SCHEMA_VERSION, "apm2 doctor"},
         {APM_ERR_GENESIS, "get the cluster's signed genesis.json, unchanged, from its operator"},
         {APM_ERR_DENIED, "repeat it as root, or as the user who owns the node's files"},
@@ -168,11 +172,31 @@ struct next_command say_next(const struct invocation *invocation, const char *co
 /* Is the mistake in what was typed? A command with --parameter makes the genesis itself. */
 static bool is_about_line(const struct invocation *invocation, enum apm_err err)
 {
-    bool makes_genesis = invocation->command != NULL &&
-                         (invocation->command->options & OPTION_BIT(OPTION_parameter)) != 0;
+    bool makes_genesis =
+        invocation->command != NULL && invocation->command->options(OPTION_parameter);
 
     return err == APM_ERR_USAGE || err == APM_ERR_BAD_INPUT ||
            (err == APM_ERR_GENESIS && makes_genesis);
+}
+
+/* Adds the --namespace that was typed to a suggested command that takes one. Without it, that
+ * command would show or take the lease of the same name in the default namespace. */
+static void keep_namespace(const struct invocation *invocation, struct command_error *error)
+{
+    const struct command_error old = *error;
+    const char *program = strstr(old.hint, "apm2 ");
+
+    if (program == NULL || strstr(old.hint, "--namespace") != NULL)
+        return;
+    const char *words = program + 5;
+    for (uint32_t i = 0; i < n_commands; i++) {
+        const struct command *command = &command_table[i];
+        const size_t size = strlen(command->words);
+        if (command->options(OPTION_namespace) && strncmp(words, command->words, size) == 0 &&
+            (words[size] == 0 || words[size] == ' '))
+            command_hint(error, "%.*s%s%s", (int)(words + size - old.hint), old.hint,
+                         namespace_flag(invocation).text, words + size);
+    }
 }
 
 int say_error(const struct invocation *invocation, const struct command_error *error)
@@ -185,9 +209,10 @@ int say_error(const struct invocation *invocation, const struct command_error *e
                      invocation->command != NULL ? invocation->command->words : "");
     if (said.hint[0] == 0)
         command_hint(&said, "%s", usual_hint(said.err));
+    keep_namespace(invocation, &said);
     (void)fflush(stdout);
     if (say_is_json(invocation)) {
-        say_json(&said);
+        say_json(invocation, &said);
         json_decref(said.causes);
         return apm_err_exit(said.err);
     }

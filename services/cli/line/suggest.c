@@ -58,7 +58,8 @@ struct suggestion suggest_option(const char *name, size_t size, option_set allow
         char known[OPTION_NAME_BYTES];
         option_spell((enum option)i, known);
         uint32_t cost = word_cost(span_of(name, size), span_of(known, strlen(known)));
-        if ((allowed & OPTION_BIT(i)) != 0 && cost < best_cost) {
+        if ((allowed == NULL || allowed((enum option)i) || option_is_common((enum option)i)) &&
+            cost < best_cost) {
             best_cost = cost;
             (void)snprintf(best.text, sizeof(best.text), "; did you mean --%s?", known);
         }

@@ -94,8 +94,10 @@ static void hint_at_cause(const struct object_writer *writer, enum outcome code,
     const char *lease = writer->invocation->option[OPTION_lease];
     const struct namespace_flag flag = namespace_flag(writer->invocation);
 
-    if (code == OUTCOME_NO_RIGHT)
+    if (code == OUTCOME_NO_RIGHT || code == OUTCOME_UNKNOWN_ACTOR)
         command_hint(error, "apm2 capability list%s", flag.text);
+    else if (code == OUTCOME_KEY_ROTATED_AWAY)
+        command_hint(error, "give the key that has replaced this one with --key");
     else if (code == OUTCOME_UNKNOWN_NAMESPACE)
         command_hint(error, "apm2 namespace list");
     else if (code == OUTCOME_OBJECT_TYPED)

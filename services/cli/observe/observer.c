@@ -82,7 +82,7 @@ int observer_close(struct observer *observer)
         command_hint(&observer->error, READ_SESSION_DENIED_HINT);
     read_session_close(&observer->session);
     free(observer->after);
-    json_decref(observer->names);
+    key_namer_release(&observer->namer);
     (void)fflush(stdout);
     return say_error(observer->invocation, &observer->error);
 }
@@ -150,15 +150,11 @@ void observer_print_json(const json_t *json)
     free(text);
 }
 
-/* Observations need no quorum, so the names are as one node knows them, and are soon given up. */
-static json_t *read_names(const struct observer *observer)
+const json_t *observer_name(struct observer *observer, const char *author)
 {
-    struct invocation asked = *observer->invocation;
-
-    asked.option[OPTION_stale] = "";
-    asked.option[OPTION_json] = ""; /* no notes about nodes that do not answer */
-    asked.option[OPTION_timeout] = "1s";
-    return key_names_read(&asked);
+    observer->namer.invocation = observer->invocation;
+    observer->namer.takes_one_node = true; /* observations need no quorum */
+    return key_namer_find(&observer->namer, NULL, author);
 }
 
 struct key_label observer_author(struct observer *observer, const json_t *item)
@@ -174,9 +170,7 @@ struct key_label observer_key(struct observer *observer, const char *author)
 {
     if (strspn(author, "0123456789abcdef") != 2 * sizeof(struct key))
         return key_label(author, NULL);
-    if (observer->names == NULL)
-        observer->names = read_names(observer);
-    const json_t *name = json_object_get(observer->names, author);
+    const json_t *name = observer_name(observer, author);
     struct key_label label = key_label(author, name);
     if (name == NULL)
         label.text[KEY_DIGITS] = 0;

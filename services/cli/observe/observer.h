@@ -21,7 +21,7 @@ struct observer {
     bool wants_versions;             /* without a session */
     char *after;
     char node[ID_BYTES_MAX + 1];
-    json_t *names; /* of keys; NULL: not read yet */
+    struct key_namer namer;
     struct command_error error;
 };
 
@@ -52,5 +52,7 @@ char *observer_text(const json_t *value);
 /* A node's name, or a key's name and first digits. */
 struct key_label observer_author(struct observer *observer, const json_t *item);
 struct key_label observer_key(struct observer *observer, const char *author);
+/* The key's borrowed name, or NULL. */
+const json_t *observer_name(struct observer *observer, const char *author);
 
 #endif

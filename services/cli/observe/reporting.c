@@ -119,7 +119,8 @@ int reporting_send(const struct invocation *invocation, const struct apm2_observ
         (void)fprintf(
             stderr,
             "apm2: %llu earlier writes of this key came too late to count, because they were cut "
-            "off for too long or stamped before a removal: see apm2 observe late\n",
+            "off for too long, stamped before a removal, or accepted by too few validators so far: "
+            "see apm2 observe late\n",
             (unsigned long long)json_u64(result, "late"));
     json_decref(result);
     return observer_close(&observer);

@@ -78,9 +78,8 @@ enum apm_err capability_terms(const struct invocation *invocation, json_t **ret_
 }
 
 enum apm_err capability_payload(const struct invocation *invocation, json_t **ret_payload,
-                                struct command_error *ret_error)
+                                struct grantee *ret_grantee, struct command_error *ret_error)
 {
-    struct key key;
     char grantee[ACTOR_KEY_TEXT];
     json_t *payload = NULL;
     if (!has_option(invocation, OPTION_grantee) || !has_option(invocation, OPTION_right)) {
@@ -89,12 +88,12 @@ enum apm_err capability_payload(const struct invocation *invocation, json_t **re
         return APM_ERR_USAGE;
     }
     enum apm_err err =
-        actor_key_read(invocation->option[OPTION_grantee], "--grantee", &key, ret_error);
+        actor_key_read_all(invocation->option[OPTION_grantee], "--grantee", ret_grantee, ret_error);
     if (err == APM_OK)
         err = capability_terms(invocation, &payload, ret_error);
     if (err != APM_OK)
         return err;
-    actor_key_text(&key, grantee);
+    actor_key_text(&ret_grantee->pair.public_key, grantee);
     (void)json_object_set_new(payload, "capability_id", json_string(invocation->args[0]));
     (void)json_object_set_new(payload, "subject", json_string(grantee));
     if (has_option(invocation, OPTION_prefix))

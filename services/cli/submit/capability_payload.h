@@ -7,11 +7,13 @@
 #include <jansson.h>
 
 #include "services/cli/line/say.h"
+#include "services/cli/submit/actor_key.h"
 
 /* capability_id, subject, rights, and what else was asked for. ret_payload: a new
  * reference. */
 WARN_UNUSED enum apm_err capability_payload(const struct invocation *invocation,
-                                            json_t **ret_payload, struct command_error *ret_error);
+                                            json_t **ret_payload, struct grantee *ret_grantee,
+                                            struct command_error *ret_error);
 
 /* Only what --right, --ttl, --leases-max and --actors-max say. */
 WARN_UNUSED enum apm_err capability_terms(const struct invocation *invocation, json_t **ret_payload,

@@ -15,6 +15,7 @@
 #include "services/cli/submit/full_room.h"
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_report.h"
+#include "services/cli/submit/grantee.h"
 
 #define SUBMIT_TIMEOUT_MS 30000u
 #define WINDOW_BUNDLES 256u
@@ -76,12 +77,11 @@ static enum apm_err fit_expiry(struct submitter_plan *plan, struct command_error
     return error->err;
 }
 
-static enum apm_err open_chain(struct submit_session *session, const char *key,
-                               struct command_error *error)
+static enum apm_err open_chain(struct submit_session *session, struct command_error *error)
 {
     struct apm2_error_detail why;
     if (!apm2_cluster_open(session->cluster.genesis, &session->plan.chain, &why) ||
-        !session_key_read(key, &session->plan.key, &why))
+        !session_key_read(&session->cluster, &session->plan.key, &why))
         return command_fail_detail(error, &why);
     follow_validators(session);
     return fit_expiry(&session->plan, error);
@@ -108,10 +108,10 @@ static enum apm_err open_quietly(const struct invocation *invocation,
     ret_session->plan.key_path = key;
     key = key != NULL ? key : ret_session->cluster.actor_key;
     if (key[0] == 0)
-        return command_fail(
-            ret_error, APM_ERR_USAGE,
-            "no key given, and this cluster has no default operator: use --key PEM");
-    err = open_chain(ret_session, key, ret_error);
+        return command_fail(ret_error, APM_ERR_USAGE,
+                            "no key given, and this cluster has no default operator: use --key "
+                            "PEM, or set APM2_KEY or APM2_KEY_PEM");
+    err = open_chain(ret_session, ret_error);
     if (err != APM_OK)
         submit_session_close(ret_session);
     return err;
@@ -217,7 +217,23 @@ static int report_rejected(const struct invocation *invocation, const char *type
                      "nothing: the capability has ended, and has no leases left to release");
     if (code == OUTCOME_CAPABILITY_EXISTS)
         command_hint(&error, "choose another id; an ended capability keeps its id until its leases "
-                             "are gone, which takes some blocks after --release-leases");
+                             "are gone, which takes some blocks after --release-leases. In a joint "
+                             "namespace, no other member can take an id of the form @MEMBER/NAME");
+    if (code == OUTCOME_CAPABILITY_NOT_SUBSET)
+        command_hint(&error,
+                     "one of your capabilities must cover --prefix, each --right and --ttl%s: apm2 "
+                     "capability list%s",
+                     strcmp(invocation->command->words, "gateway add") == 0
+                         ? " (by default NAME/, with lease/* and object/*)"
+                         : "",
+                     namespace_flag(invocation).text);
+    if (code == OUTCOME_KEY_NO_CONSENT)
+        command_hint(&error, GRANTEE_CONSENT_HINT);
+    if (code == OUTCOME_KEY_OF_OTHER_MEMBER)
+        command_hint(&error, "a key works for one member; its owner can make a second one for you");
+    if (code == OUTCOME_NOT_A_MEMBER)
+        command_hint(&error, "list your key as a member's in the consortium's file, and have the "
+                             "result of `apm2 namespace plan` approved");
     if (code == OUTCOME_CANDIDATES_FULL)
         command_hint(&error, "see who waits with `apm2 consensus validators`, and take one back "
                              "with `apm2 consensus remove-validator --id ID`");
@@ -351,24 +367,31 @@ enum apm_err submit_events(const struct submit_session *session, json_t *events,
     return submitter_run(&session->plan, &batches, &totals, ret_error);
 }
 
-int submit_one_event(const struct invocation *invocation, const char *type, json_t *payload)
+int submit_one_event_in(const struct invocation *invocation, const struct submit_session *session,
+                        const char *type, json_t *payload)
 {
-    struct submit_session session;
     struct command_error error = {0};
     struct batches batches = {mem_new(1, sizeof(struct batch)), 1};
     json_t *event = submit_event_json(invocation, type, payload);
 
-    enum apm_err err = submit_session_open(invocation, &session, &error);
-    if (err != APM_OK) {
-        json_decref(event);
-        batches_release(&batches);
+    enum apm_err err = submit_events(session, json_pack("[o]", event), batches.list, &error);
+    int code = err == APM_OK ? submit_report_event(invocation, type, session, batches.list)
+                             : say_error(invocation, &error);
+    submit_say_request(invocation, session, batches.list);
+    batches_release(&batches);
+    return code;
+}
+
+int submit_one_event(const struct invocation *invocation, const char *type, json_t *payload)
+{
+    struct submit_session session;
+    struct command_error error = {0};
+
+    if (submit_session_open(invocation, &session, &error) != APM_OK) {
+        json_decref(payload);
         return say_error(invocation, &error);
     }
-    err = submit_events(&session, json_pack("[o]", event), batches.list, &error);
-    int code = err == APM_OK ? submit_report_event(invocation, type, &session, batches.list)
-                             : say_error(invocation, &error);
-    submit_say_request(invocation, &session, batches.list);
+    const int code = submit_one_event_in(invocation, &session, type, payload);
     submit_session_close(&session);
-    batches_release(&batches);
     return code;
 }

@@ -36,5 +36,8 @@ void submit_say_request(const struct invocation *invocation, const struct submit
 /* Submits one event of this type and payload in --namespace; prints what became of
  * it; returns the exit code. Consumes the payload. */
 int submit_one_event(const struct invocation *invocation, const char *type, json_t *payload);
+/* The same in a session that is open. */
+int submit_one_event_in(const struct invocation *invocation, const struct submit_session *session,
+                        const char *type, json_t *payload);
 
 #endif

@@ -206,7 +206,9 @@ START_TEST(the_table_is_sound)
         ck_assert_msg(command->min <= command->max, "%s", command->words);
         ck_assert_msg(command->max < WORDS_MAX - 4, "%s", command->words);
         ck_assert_msg(command->summary[0] != 0, "%s", command->words);
-        ck_assert_msg((command->options & COMMON_OPTIONS) == 0, "%s", command->words);
+        for (enum option option = 0; option < OPTION_END; option++)
+            if (command->options(option))
+                ck_assert_msg(!option_is_common(option), "%s", command->words);
         /* What follows "--" is a program, and no positional. */
         ck_assert_msg((command->max > 0) == (strcspn(command->positionals, "-") > 0), "%s",
                       command->words);
@@ -274,6 +276,9 @@ START_TEST(the_overview_is_short_and_begins_with_leases)
     ck_assert_uint_le(n_lines, 50);
     ck_assert_ptr_eq(strstr(text, "\n  "), strstr(text, "\n  lease "));
     ck_assert_ptr_nonnull(strstr(text, "apm2 help --all"));
+    ck_assert_ptr_nonnull(strstr(text, "\n  observe "));
+    ck_assert_ptr_nonnull(strstr(text, "\n  schema "));
+    ck_assert_ptr_nonnull(strstr(text, "\n  proof "));
 }
 END_TEST
 
@@ -436,6 +441,29 @@ START_TEST(what_is_suggested_is_about_the_same_node)
 }
 END_TEST
 
+START_TEST(a_value_that_is_dropped_is_named)
+{
+    static const char *const rows[][2] = {
+        {"capability grant x --prefix a/ --prefix=b/", "--prefix is given more than once"},
+        {"key new -o a --output b", "--output is given"},
+        {"lease issue r --ttl 1s --holder a --ttl 2s --holder b", "is used; --ttl is given"},
+        {"dev up --parameter leases_max=1 --parameter leases_max=2", "for one name"},
+        {"dev up --parameter leases_max=1 --parameter actors_max=1", NULL},
+        {"capability grant x --right a/b --right c/d --prefix a --prefix a --json --json", NULL},
+    };
+    char message[PARSE_MESSAGE_BYTES];
+    struct invocation invocation;
+
+    for (size_t i = 0; i < N_ELEMENTS(rows); i++) {
+        ck_assert_int_eq(parse(rows[i][0], &invocation, message), PARSE_OK);
+        const struct override_warning warning = command_find_overrides(&invocation);
+        ck_assert_msg(rows[i][1] != NULL ? strstr(warning.text, rows[i][1]) != NULL
+                                         : warning.text[0] == 0,
+                      "%s: %s", rows[i][0], warning.text);
+    }
+}
+END_TEST
+
 UNIT_MAIN("commands", NULL, NULL, {
     tcase_add_loop_test(tc, what_is_suggested_can_be_typed, 0, N_ELEMENTS(nexts));
     tcase_add_loop_test(tc, what_is_suggested_is_about_the_same_node, 0, N_ELEMENTS(nexts_on_n3));
@@ -456,4 +484,5 @@ UNIT_MAIN("commands", NULL, NULL, {
     tcase_add_test(tc, a_refusal_knows_its_command);
     tcase_add_loop_test(tc, edits_are_counted, 0, N_ELEMENTS(distances));
     tcase_add_loop_test(tc, durations_need_units, 0, N_ELEMENTS(durations));
+    tcase_add_test(tc, a_value_that_is_dropped_is_named);
 })

@@ -1,0 +1,18 @@
+/*
+ * options - the options of apm2d that have a value.
+ */
+#ifndef APM2_APM2D_OPTIONS_H
+#define APM2_APM2D_OPTIONS_H
+
+#include "services/apm2d/watcher.h"
+
+/* All are NULL unless they are given. */
+struct apm2d_options {
+    const char *config, *service;
+    struct process_table_source source;
+};
+
+/* False if an option is unknown or lacks its value. Warns if one replaces an earlier value. */
+bool apm2d_options_read(int argc, char **argv, struct apm2d_options *options);
+
+#endif

@@ -1,0 +1,102 @@
+#include "services/cli/submit/grantee.h"
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/keys/ssh_agent.h"
+#include "common/platform/os/log.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/event/outcome.h"
+#include "services/cli/cluster/reading.h"
+#include "services/cli/output/output_text.h"
+#include "services/cli/submit/submit_input.h"
+#include "services/cli/submit/submit_report.h"
+
+static struct hash chain_of(const struct grantor *grantor)
+{
+    struct hash chain;
+
+    memcpy(chain.b, apm2_cluster_chain(grantor->session->plan.chain), sizeof(chain.b));
+    return chain;
+}
+
+/* One validator's word would not do: it could name its own member, and collect the consent. */
+struct joint_name grantor_find_member(const struct grantor *grantor, const char *key)
+{
+    struct invocation of_all_nodes = *grantor->invocation;
+    char own[ACTOR_KEY_TEXT];
+    json_t *answer = NULL;
+
+    of_all_nodes.option[OPTION_node] = of_all_nodes.option[OPTION_trust_node] = NULL;
+    of_all_nodes.option[OPTION_confirmed] = "";
+    hex_encode(apm2_key_public(grantor->session->plan.key), sizeof(struct key), own);
+    json_t *args =
+        json_pack("{s:s, s:s}", "namespace", grantor->space, "key", key != NULL ? key : own);
+    const struct reading reading = {.invocation = &of_all_nodes,
+                                    .request = {NULL, "key_member", args},
+                                    .key = grantor->session->plan.key};
+    const bool is_read = read_quietly(reading, &answer, &(struct command_error){0}) == APM_OK;
+    const struct joint_name member =
+        joint_name_of(log_text(is_read ? json_text(answer, "member") : ""));
+
+    json_decref(answer);
+    json_decref(args);
+    return member;
+}
+
+bool grantee_sign_consent(struct grantee *grantee, const struct grantor *grantor)
+{
+    if (!sign_pair_has_secret(&grantee->pair))
+        return false;
+    const struct joint_name member = grantor_find_member(grantor, NULL);
+    const struct hash chain = chain_of(grantor);
+
+    if (!joint_name_is_set(&member))
+        return false;
+    grantee->consent = consent_sign(&grantee->pair, &chain, grantor->space, &member);
+    return true;
+}
+
+const char *grantee_add_consent(const struct grantee *grantee, const struct grantor *grantor,
+                                json_t *payload)
+{
+    const struct consent *consent = &grantee->consent;
+    const struct hash chain = chain_of(grantor);
+
+    if (!consent_is_for(consent, &grantee->pair.public_key, &chain, grantor->space))
+        return json_object_get(payload, "from") != NULL ? "CapabilityDelegated"
+                                                        : "CapabilityGranted";
+    (void)json_object_set_new(payload, "member", json_string(consent->member.text));
+    (void)json_object_set_new(payload, "consent",
+                              json_of_hex(consent->signature.b, sizeof(consent->signature.b)));
+    return "KeyEnrolled";
+}
+
+static enum apm_err submit_once(const struct grantee *grantee, const struct grantor *grantor,
+                                json_t *payload, struct batches *batches,
+                                struct command_error *error)
+{
+    const char *type = grantee_add_consent(grantee, grantor, payload);
+
+    batches_release(batches);
+    *batches = (struct batches){mem_new(1, sizeof(struct batch)), 1};
+    return submit_events(grantor->session,
+                         json_pack("[{s:s, s:s, s:O}]", "type", type, "namespace", grantor->space,
+                                   "payload", payload),
+                         batches->list, error);
+}
+
+enum apm_err grantee_submit(struct grantee *grantee, const struct grantor *grantor, json_t *payload,
+                            struct batches *batches, struct command_error *ret_error)
+{
+    /* A rejected first attempt would use up the request id. */
+    const bool has_one_attempt = grantor->session->plan.request_id != NULL;
+
+    if (has_one_attempt)
+        (void)grantee_sign_consent(grantee, grantor);
+    const enum apm_err err = submit_once(grantee, grantor, payload, batches, ret_error);
+    if (err != APM_OK || has_one_attempt ||
+        !batch_has_outcome(batches->list, OUTCOME_KEY_NO_CONSENT) ||
+        !grantee_sign_consent(grantee, grantor))
+        return err;
+    return submit_once(grantee, grantor, payload, batches, ret_error);
+}
