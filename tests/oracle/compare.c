@@ -2,6 +2,7 @@
 
 #include "common/platform/os/mem.h"
 #include "services/consensus/authority/actor.h"
+#include "services/consensus/authority/observations.h"
 #include "services/consensus/authority/queue_query.h"
 #include "services/consensus/authority/row_walk.h"
 #include "tests/oracle/compare.h"
@@ -168,6 +169,41 @@ static const char *compare_origins(const struct model *model, const struct autho
     return NULL;
 }
 
+static bool is_named(struct joint_name shown, struct span due)
+{
+    return span_eq(joint_name_span(&shown), due);
+}
+
+static const char *compare_members(const struct model *model, const struct authority *authority,
+                                   uint32_t space)
+{
+    const struct span name = model->spaces.at[space].name;
+    struct capability_view view;
+
+    EXPECT_EQUAL(name, authority_is_joint(authority, name), model_is_joint(model, space));
+    if (!model_is_joint(model, space))
+        return NULL;
+    EACH (held, model->capabilities) {
+        if (held->space != space || held->state != ROW_LIVE ||
+            !authority_find_capability(authority, name, held->id, &view))
+            continue;
+        const struct span member = model_member_of(model, INDEX(model->capabilities, held));
+        const struct span of_key = model_member_of_key(model, space, &held->subject);
+        EXPECT_EQUAL(held->id, is_named(view.member, member), true);
+        EXPECT_EQUAL(held->id, key_eq(&view.approved_key, &held->approved_key), true);
+        EXPECT_EQUAL(held->id,
+                     is_named(authority_member_of_key(authority, name, &held->subject), of_key),
+                     true);
+    }
+    EACH (lease, model->leases)
+        if (lease->space == space && !model_is_lost(model, lease))
+            EXPECT_EQUAL(lease->resource,
+                         is_named(authority_member_of_lease(authority, &lease->id),
+                                  model_member_of_lease(model, lease)),
+                         true);
+    return NULL;
+}
+
 static const char *compare_counts(const struct model *model, const struct authority *authority)
 {
     const struct authority_counts counts = authority_count(authority);
@@ -188,6 +224,19 @@ static const char *compare_counts(const struct model *model, const struct author
     return NULL;
 }
 
+/* What anchors of observations say about a namespace. */
+static const char *compare_joint(const struct model *model, const struct authority *authority,
+                                 uint32_t i)
+{
+    const struct joint_spaces joint = observations_joint_spaces(authority);
+    const struct model_space *space = &model->spaces.at[i];
+
+    EXPECT_EQUAL(space->name, space_set_has(&joint.all, space->name), model_is_joint(model, i));
+    EXPECT_EQUAL(space->name, space_set_has(&joint.founded, space->name),
+                 model_is_joint(model, i) && !space->has_replaced_root);
+    return NULL;
+}
+
 const char *compare_state(const struct model *model, const void *context)
 {
     const struct authority *authority = context;
@@ -202,6 +251,8 @@ const char *compare_state(const struct model *model, const void *context)
         EXPECT_SAME(compare_rows(model, authority, (struct row_question){ROWS_LEASES, .space = i}));
         EXPECT_SAME(
             compare_rows(model, authority, (struct row_question){ROWS_CAPABILITIES, .space = i}));
+        EXPECT_SAME(compare_members(model, authority, i));
+        EXPECT_SAME(compare_joint(model, authority, i));
         EXPECT_SAME(compare_types(model, authority, i));
     }
     EXPECT_SAME(compare_rows(model, authority, (struct row_question){.table = ROWS_ACTORS}));

@@ -1,6 +1,7 @@
 /* Compares versions of types, their approvers, the votes on requests, and the names of keys. */
 #include "services/consensus/authority/type_query.h"
 #include "tests/oracle/compare.h"
+#include "tests/oracle/model/attempt.h"
 
 static const char *compare_approvers(const struct model *model, const struct model_version *version,
                                      const struct standing_view *standing, bool is_newest)
@@ -25,6 +26,8 @@ static const char *compare_approvers(const struct model *model, const struct mod
         if (!is_newest || !model_consents(model, version, i, &consent))
             consent = (struct hash){{0}};
         EXPECT_EQUAL(name, approver->is_revoked, !has_vote);
+        if (model->rules >= 5)
+            EXPECT_EQUAL(name, key_eq(&approver->current, &version->holders[i]), true);
         EXPECT_EQUAL(name, approver->since, seat->since);
         EXPECT_EQUAL(name, span_eq(approver->capability, capability), true);
         EXPECT_EQUAL(name, hash_eq(&approver->consent, &consent), true);
@@ -75,6 +78,9 @@ static const char *compare_votes(const struct model *model, const struct authori
     const struct model_request request = model_request(model, object);
     EXPECT_EQUAL(name, span_eq(span_of_text(claim.state), request.state), true);
     EXPECT_EQUAL(name, key_eq(&claim.requester, &object->fact.typed.creator), true);
+    struct key creator = model_creator(model, object), shown = {{0}};
+    (void)authority_find_creator(authority, model->spaces.at[object->space].name, name, &shown);
+    EXPECT_EQUAL(name, key_eq(&shown, &creator), true);
     EXPECT_EQUAL(name, claim.need, request.approvers.need);
     EXPECT_EQUAL(name, lists(&claim.yes, request.approvers, request.yes), true);
     EXPECT_EQUAL(name, lists(&claim.no, request.approvers, request.no), true);
@@ -85,6 +91,25 @@ const char *compare_requests(const struct model *model, const struct authority *
 {
     EACH (object, model->objects)
         EXPECT_SAME(compare_votes(model, authority, object));
+    return NULL;
+}
+
+static const char *compare_logins(const struct model *model, const struct authority *authority,
+                                  uint32_t space)
+{
+    struct key_name_view shown;
+
+    EACH (held, model->capabilities) {
+        const struct model_capability *login = model_login(model, space, &held->subject);
+        const bool is_found =
+            authority_login_name(authority, model->spaces.at[space].name, &held->subject, &shown);
+        EXPECT_EQUAL(held->id, is_found, login != NULL);
+        if (is_found && login != NULL)
+            EXPECT_EQUAL(held->id,
+                         span_eq(shown.name, login->login_name) &&
+                             key_eq(&shown.named_by, &login->granter),
+                         true);
+    }
     return NULL;
 }
 
@@ -104,8 +129,9 @@ const char *compare_types(const struct model *model, const struct authority *aut
     for (; authority_key_name_at(authority, name, n_shown, &shown); n_shown++)
         EACH (named, model->names)
             n_same += named->space == space && key_eq(&named->key, &shown.key) &&
+                      key_eq(&named->key_now, &shown.current) &&
                       key_eq(&named->named_by, &shown.named_by) && span_eq(named->name, shown.name);
     EXPECT_EQUAL(name, n_shown, n_names);
     EXPECT_EQUAL(name, n_same, n_names);
-    return NULL;
+    return compare_logins(model, authority, space);
 }

@@ -6,6 +6,7 @@ oracle = static_library('oracle',
   'model/steps.c', 'model/transactions.c', 'model/types.c', 'model/votes.c',
   'draw/capabilities.c', 'draw/draw.c', 'draw/governance.c', 'draw/leases.c', 'draw/objects.c',
   'draw/types.c',
+  'model/members.c', 'model/interference.c', 'draw/members.c',
   'compare.c', 'compare_types.c',
   override_options: lightly_optimised, c_pch: precompiled,
   include_directories: root_inc, dependencies: [authority_dep, platform_dep])

@@ -6,6 +6,7 @@
 #include "common/pure/event/lease_id.h"
 #include "tests/oracle/script.h"
 #include "tests/oracle/trial.h"
+#include "common/platform/os/mem.h"
 
 #define EVENTS_MAX 4096u
 
@@ -22,11 +23,50 @@ struct player {
     struct span events[EVENTS_MAX];
 };
 
+static struct span encode_intact(struct wire_event event)
+{
+    static uint8_t bytes[2 * EVENT_BYTES_MAX];
+
+    if (event.canonicalizer.size == 0) {
+        event.canonicalizer = span_of_text(EVENT_CANONICALIZER);
+        event.canonicalizer_version = EVENT_CANONICALIZER_VERSION;
+    }
+    return model_copy(span_of(bytes, wire_encode(WIRE_event, &event, bytes, sizeof(bytes))));
+}
+
+/* Nobody can sign as T0. Its bundles get their approval, and a validator or an actor signs them. */
+static void approve_root_acts(struct player *player)
+{
+    struct draw draw = player->draw;
+    uint32_t n_earlier = 0;
+
+    for (struct bundle_view *bundle = player->bundles; bundle < player->bundles + player->n_bundles;
+         bundle++) {
+        if (!model_is_t0(&bundle->body.actor))
+            continue;
+        const uint32_t space = model_space(draw.model, bundle->body.space), n = bundle->events.n;
+        const struct payload_RootActsApproved asked = {
+            bundle->body.space,
+            (space != MODEL_NONE ? draw.model->spaces.at[space].n_root_changes : 0) + ++n_earlier,
+            .acts = bundle_events_hash(bundle->events.items, n)};
+        struct span *events = mem_new(n + 1, sizeof(*events));
+        draw.rng.state = bundle->body.nonce + 1;
+        events[0] = encode_intact(draw_root_approval(&draw, asked));
+        memcpy(events + 1, bundle->events.items, n * sizeof(*events));
+        bundle->events.items = events;
+        bundle->body.n_events = ++bundle->events.n;
+        bundle->body.actor = draw.model->parameters.rules_version >= 5 && !draw_one_in(&draw, 6)
+                                 ? key_numbered(FIRST_VALIDATOR_KEY)
+                                 : draw_key(&draw);
+    }
+}
+
 static const char *end_block(struct player *player, bool is_config)
 {
     const struct trial_block block = {player->draw.time_ms, player->bundles, player->n_bundles,
                                       is_config};
 
+    approve_root_acts(player);
     EXPECT_SAME(trial_apply(&player->trial, &block, player->draw));
     player->draw.model = trial_model(&player->trial);
     EACH (record, player->draw.model->records)
@@ -51,7 +91,8 @@ static void begin_bundle(struct player *player)
     bundle->body.expiry_height = draw->model->height + 1 + draw_below(draw, heights_max + 1);
     switch (draw_below(draw, 4 * draw->flavour->oddity)) {
     case 0:
-        bundle->body.actor = player->earlier.body.actor;
+        if (draw->flavour->joint != JOINT_RIVALS) /* there an event has to keep its signer */
+            bundle->body.actor = player->earlier.body.actor;
         bundle->body.nonce = player->earlier.body.nonce;
         break;
     case 1:
@@ -70,7 +111,6 @@ static void begin_bundle(struct player *player)
 /* Some events are damaged on the way. */
 static struct span encode(struct draw *draw, struct wire_event event)
 {
-    static uint8_t bytes[2 * EVENT_BYTES_MAX];
     const uint32_t damage = draw_below(draw, 10 * draw->flavour->oddity);
 
     event.canonicalizer = span_of_text(damage == 0 ? "json" : EVENT_CANONICALIZER);
@@ -81,7 +121,7 @@ static struct span encode(struct draw *draw, struct wire_event event)
     if (damage == 4)
         event.type = DRAW_TEXT(draw, "Nothing", "x.Nothing", "LeaseExpired", "ObjectsSettled",
                                "WorkOpened", "ActorRetired");
-    return model_copy(span_of(bytes, wire_encode(WIRE_event, &event, bytes, sizeof(bytes))));
+    return encode_intact(event);
 }
 
 static void add_event(struct player *player, const struct move *move)
@@ -89,14 +129,18 @@ static void add_event(struct player *player, const struct move *move)
     struct draw *draw = &player->draw;
 
     draw->rng.state = move->seed;
-    const uint32_t other_space = draw_below(draw, 18);
-    const bool follows = draw_one_in(draw, 10), may_join = !draw_one_in(draw, 3);
+    const bool has_rivals = draw->flavour->joint == JOINT_RIVALS;
+    const uint32_t other_space = draw_below(draw, has_rivals ? 6 : 18);
+    const bool follows = draw_one_in(draw, 10) && !has_rivals, may_join = !draw_one_in(draw, 3);
     draw_begin(draw, other_space < draw->model->spaces.n ? other_space : 0);
-    const struct span event = encode(draw, move->draw(draw));
+    if (model_is_t0(&draw->signer) &&
+        (move->draw == draw_parameter || move->draw == draw_namespace))
+        draw->signer = draw_key(draw);
+    const struct span event = encode(draw, draw_adapt_to_members(draw, move->draw(draw)));
 
     struct bundle_view *bundle =
         player->n_bundles > 0 ? &player->bundles[player->n_bundles - 1] : NULL;
-    if (bundle == NULL || !may_join || bundle->events.n == BUNDLE_EVENTS_MAX ||
+    if (bundle == NULL || !may_join || bundle->events.n + 1 == BUNDLE_EVENTS_MAX ||
         !span_eq(bundle->body.space, draw->space_name) ||
         !(follows || key_eq(&bundle->body.actor, &draw->signer)))
         begin_bundle(player);
@@ -119,7 +163,7 @@ const char *script_play(const struct script *script, bool traces, struct reach *
     struct draw *draw = &player.draw;
 
     player.reach = reach;
-    trial_begin(&player.trial, &script->genesis, traces);
+    trial_begin(&player.trial, script, traces);
     *draw = (struct draw){.flavour = &script->flavour,
                           .model = trial_model(&player.trial),
                           .last_resource = span_of_text("a/1")};

@@ -98,11 +98,28 @@ static const struct model *draw_recent(const struct trial *trial, uint64_t oldes
     return then;
 }
 
-/* A list starts again after a rewind, or after T0 has raised the revisions. */
+static bool changes_members(const struct model *before, const struct model *after)
+{
+    EACH (now, after->capabilities) {
+        const uint32_t i = INDEX(after->capabilities, now);
+        const struct model_capability *then = i < before->capabilities.n
+                                                  ? &before->capabilities.at[i]
+                                                  : &(struct model_capability){0};
+        if (model_is_t0(&now->subject) != model_is_t0(&then->subject) ||
+            (now->member.size > 0 &&
+             (then->member.size == 0 || now->is_forgotten != then->is_forgotten)))
+            return true;
+    }
+    return false;
+}
+
+/* A list starts again after a rewind, a change of the members, or after T0 has raised the
+ * revisions. */
 static bool may_restart(const struct trial *trial, const struct model *then)
 {
     for (uint64_t height = then->height; height < trial->height; height++)
-        if (trial->models[height + 1]->time_ms < trial->models[height]->time_ms)
+        if (trial->models[height + 1]->time_ms < trial->models[height]->time_ms ||
+            changes_members(trial->models[height], trial->models[height + 1]))
             return true;
     return then->token_offset != trial_model(trial)->token_offset;
 }

@@ -87,6 +87,25 @@ static struct authority_genesis draw_genesis(struct rng *rng)
     return genesis;
 }
 
+/* Rivals share `kernel` from the start, and one of them owns `team`. Other runs may hand any root
+ * over to T0, and take it back. */
+static void draw_consortium(struct rng *rng, struct script *script)
+{
+    static struct authority_grant grants[2];
+    struct authority_genesis *genesis = &script->genesis;
+
+    script->flavour.joint = rng_chance(rng, 500) ? JOINT_RIVALS : JOINT_ANYHOW;
+    script->flavour.n_keys = N_COMPANIES * (uint32_t)rng_between(rng, 2, 3);
+    if (script->flavour.joint == JOINT_RIVALS)
+        genesis->parameters.rules_version = rules_known;
+    else if (rng_chance(rng, 700))
+        return;
+    memcpy(grants, genesis->grants, sizeof(grants));
+    grants[0].actor = joint_root_key;
+    genesis->grants = grants;
+    genesis->n_grants = N_ELEMENTS(grants);
+}
+
 static uint64_t draw_pause_ms(struct rng *rng)
 {
     static const uint64_t long_ms[] = {40000, 40000, 598000, 7 * 86400000 - 2000};
@@ -106,6 +125,9 @@ void script_draw(uint64_t seed, struct script *ret_script)
 
     ret_script->flavour = flavour_draw(&rng);
     ret_script->genesis = draw_genesis(&rng);
+    if (rng_chance(&rng, 330))
+        draw_consortium(&rng, ret_script);
+    const bool has_members = ret_script->flavour.joint != JOINT_NONE;
     ret_script->n_moves = (uint32_t)rng_between(&rng, MOVES_MAX / 3, MOVES_MAX);
     for (uint32_t i = 0; i < ret_script->n_moves; i++) {
         const struct drawn_kind *kind = flavour_draw_kind(&ret_script->flavour, &rng);
@@ -114,6 +136,10 @@ void script_draw(uint64_t seed, struct script *ret_script)
             move.time_ms += draw_pause_ms(&rng);
         }
         move.draw = i < OPENING_GRANTS ? draw_grant : rng_chance(&rng, 30) ? NULL : kind->draw;
+        if (has_members && (i < 4 * OPENING_GRANTS || rng_chance(&rng, 60)))
+            move.draw = draw_grant;
+        else if (has_members && rng_chance(&rng, 30))
+            move.draw = ret_script->flavour.joint == JOINT_RIVALS ? draw_rotation : draw_namespace;
         move.seed = rng_next(&rng);
         move.n_rounds =
             move.draw == kind->draw && rng_below(&rng, 4 * kind->crowd + 1) == 0 ? kind->crowd : 0;

@@ -20,12 +20,16 @@ static void *new_arena(const struct authority_genesis *genesis)
     return arena;
 }
 
-static const struct model *model_of_genesis(const struct authority_genesis *genesis)
+static const struct model *model_of_genesis(const struct authority_genesis *genesis,
+                                            bool has_rivals)
 {
+    static const struct model_companies companies = {"kernel", company_of_key,
+                                                     company_of_private_name};
     const struct authority_limits *limits = &genesis->limits;
     struct model_root *roots = mem_new(genesis->n_grants, sizeof(*roots));
     struct hash *schemas = mem_new(EVENT_NONE + 1, sizeof(*schemas));
     struct model_parameters parameters = {
+        .companies = has_rivals ? &companies : NULL,
         .rules_version = genesis->parameters.rules_version,
         .reads_open = genesis->parameters.reads_open,
         .time_ahead_max_ms = genesis->time_ahead_max_ms,
@@ -46,11 +50,14 @@ static const struct model *model_of_genesis(const struct authority_genesis *gene
     return model_new(&parameters, roots, genesis->n_grants);
 }
 
-void trial_begin(struct trial *trial, const struct authority_genesis *genesis, bool traces)
+void trial_begin(struct trial *trial, const struct script *script, bool traces)
 {
+    const struct authority_genesis *genesis = &script->genesis;
     const struct authority_limits *limits = &genesis->limits;
 
-    *trial = (struct trial){genesis, traces, .models = {model_of_genesis(genesis)}};
+    *trial = (struct trial){
+        genesis, traces,
+        .models = {model_of_genesis(genesis, script->flavour.joint == JOINT_RIVALS)}};
     MUST(execution_init(new_arena(genesis), execution_size(limits), genesis,
                         &(struct slot_seed){{1}}, &trial->execution) == APM_OK);
     if (traces)
@@ -175,9 +182,9 @@ static const char *compare_forecast(const struct trial *trial, const struct tria
     const enum outcome due = first->outcome;
     const bool is_malformed = due == OUTCOME_REPLAYED || due == OUTCOME_EXPIRED ||
                               due == OUTCOME_UNKNOWN_NAMESPACE || due == OUTCOME_DERIVED_TYPE;
-    /* These two also give NO_RIGHT for the capability that they name. */
-    const bool names_capability =
-        type == EVENT_CapabilityRevoked || type == EVENT_CapabilityDelegated;
+    /* These also give NO_RIGHT for the capability that they name. */
+    const bool names_capability = type == EVENT_CapabilityRevoked ||
+                                  type == EVENT_CapabilityDelegated || type == EVENT_KeyEnrolled;
     /* Before ordering, an expected range needs its right under all rules. */
     const bool is_stricter = type == EVENT_ObjectsChanged && !hash_is_zero(&first->bundle) &&
                              trial_model(trial)->rules < 4 && said.of_rights == OUTCOME_NO_RIGHT &&
@@ -188,7 +195,7 @@ static const char *compare_forecast(const struct trial *trial, const struct tria
         return NULL;
     if (said.of_admission != OUTCOME_APPLIED || is_malformed)
         EXPECT_EQUAL(first->type, said.of_admission, due);
-    else if ((due == OUTCOME_APPLIED && !is_stricter) ||
+    else if ((due == OUTCOME_APPLIED && !is_stricter) || type == EVENT_RootActsApproved ||
              (due == OUTCOME_NO_RIGHT && !names_capability))
         EXPECT_EQUAL(first->type, said.of_rights, due);
     else if (due == OUTCOME_VOTE_NOT_APPROVER || due == OUTCOME_VOTE_REVOKED ||

@@ -24,7 +24,7 @@ struct trial_block {
     bool is_config;
 };
 
-void trial_begin(struct trial *trial, const struct authority_genesis *genesis, bool traces);
+void trial_begin(struct trial *trial, const struct script *script, bool traces);
 /* These return the first difference, or NULL. `draw` chooses the questions. */
 const char *trial_apply(struct trial *trial, const struct trial_block *block, struct draw draw);
 const char *trial_end(struct trial *trial);

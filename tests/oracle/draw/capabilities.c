@@ -76,7 +76,10 @@ struct wire_event draw_revocation(struct draw *draw)
     PICK(lease, draw, leases, it->resource, draw->model->capabilities.at[it->payer].depth > 0);
     if (draw_one_in(draw, 2) && lease != NULL)
         revoked = &draw->model->capabilities.at[lease->payer];
-    draw_sign_as(draw, revoked != NULL ? &revoked->granter : NULL);
+    if (revoked != NULL && revoked->login_name.size > 0 && draw_one_in(draw, 2))
+        draw_sign_as(draw, &revoked->subject);
+    else
+        draw_sign_as(draw, revoked != NULL ? &revoked->granter : NULL);
     payload.CapabilityRevoked.capability_id = revoked != NULL ? revoked->id : draw_id(draw);
     return draw_encode(draw, EVENT_CapabilityRevoked, &payload);
 }

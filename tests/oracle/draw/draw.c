@@ -52,6 +52,8 @@ void draw_begin(struct draw *draw, uint32_t space)
     draw->signer = draw_key(draw);
     PICK(held, draw, capabilities, span_of(&it->subject, sizeof(it->subject)),
          it->state == ROW_LIVE && (!needs_all_rights || span_eq(it->rights, span_of_text("*/*"))));
+    if (model_is_t0(&held->subject) && !draw_one_in(draw, 3)) /* which can send few types */
+        PICK(held, draw, capabilities, it->id, it->state == ROW_LIVE);
     if (!draw_oddity(draw))
         draw->signer = held->subject;
 }
@@ -86,12 +88,14 @@ struct key draw_key(struct draw *draw)
 {
     const struct key key = key_numbered(draw_below(draw, draw->flavour->n_keys));
 
+    if (!key_is_zero(&draw->seen_key) && draw_one_in(draw, 2))
+        return draw->seen_key;
     return draw_oddity(draw) ? key : model_newest_key(draw->model, &key);
 }
 
 void draw_sign_as(struct draw *draw, const struct key *key)
 {
-    if (!draw_one_in(draw, 8) && key != NULL)
+    if (!draw_one_in(draw, draw->flavour->joint == JOINT_RIVALS ? 3 : 8) && key != NULL)
         draw->signer = model_newest_key(draw->model, key);
 }
 

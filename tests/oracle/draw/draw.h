@@ -16,6 +16,8 @@
 #define FIRST_T0_KEY 200u
 #define FIRST_VALIDATOR_KEY 210u
 #define N_VALIDATORS 4u
+/* Numbered keys belong to these companies in turn. All other keys belong to one more. */
+#define N_COMPANIES 3u
 
 /* What all events of a run have in common. Small numbers make them meet one another. */
 struct flavour {
@@ -24,6 +26,7 @@ struct flavour {
     uint32_t narrowness;       /* one in so many grants has few rights, and as many have a prefix */
     uint32_t quotas, sessions; /* likewise for grants with a quota, and leases with a session */
     uint32_t oddity;           /* one in so many choices is a careless one */
+    enum { JOINT_NONE, JOINT_ANYHOW, JOINT_RIVALS } joint; /* see members.c */
 };
 
 /* Never draw twice in one expression: compilers differ in the order of evaluation. */
@@ -43,6 +46,8 @@ struct draw {
     /* Of the last event about a lease, which may be in this block. */
     struct span last_resource;
     struct hash last_lease;
+
+    struct key seen_key; /* in a request that is not ordered yet; zero: none */
 };
 
 static inline uint32_t draw_below(struct draw *draw, uint32_t n)
@@ -91,6 +96,14 @@ void draw_lease(struct draw *draw, struct span *ret_resource, struct hash *ret_i
 struct wire_event draw_encode(const struct draw *draw, enum event_type type,
                               const union event_payload *payload);
 
+bool key_is_numbered(const struct key *key);
+struct span company_of_key(const struct key *key);
+struct span company_of_private_name(struct span name);
+/* Fits a drawn grant or rotation to the run's members, and to the signer. */
+struct wire_event draw_adapt_to_members(struct draw *draw, struct wire_event event);
+/* For a bundle whose signer was drawn as T0. It is mostly right. */
+struct wire_event draw_root_approval(struct draw *draw, struct payload_RootActsApproved asked);
+
 /* X(name, the size of a crowd of this kind, weights). A run has one theme, and each theme has a
  * column of weights: everything, heirs, queues, transactions and approvals. */
 #define N_THEMES 5u
@@ -102,8 +115,9 @@ struct wire_event draw_encode(const struct draw *draw, enum event_type type,
     X(claim, 0, 5, 1, 8, 0, 0)                                                                     \
     X(grant, 70, 10, 12, 2, 2, 1)                                                                  \
     X(revocation, 0, 3, 5, 1, 1, 2)                                                                \
-    X(rotation, 10, 2, 1, 1, 0, 1)                                                                 \
+    X(rotation, 10, 2, 1, 1, 0, 3)                                                                 \
     X(key_name, 0, 1, 1, 0, 0, 0)                                                                  \
+    X(assignment_to_member, 0, 2, 2, 1, 1, 1)                                                      \
     X(put, 40, 6, 2, 1, 10, 0)                                                                     \
     X(transaction, 0, 8, 0, 0, 14, 1)                                                              \
     X(definition, 0, 4, 0, 0, 1, 4)                                                                \

@@ -4,6 +4,7 @@
 #include "common/pure/event/approval.h"
 #include "common/pure/governance/rules.h"
 #include "tests/oracle/draw/draw.h"
+#include "common/pure/event/joint.h"
 
 /* Execution does not look at the signatures. */
 static struct span draw_approvals(struct draw *draw)
@@ -35,6 +36,12 @@ static struct span draw_assignment(struct draw *draw)
     if (draw_one_in(draw, 4))
         return text_of("%s=%" PRIu64, limit_info(limit)->name,
                        now->limits[limit] - 1 + draw_below(draw, 4));
+    if (draw_one_in(draw, 6))
+        return text_of("revisions=%u", draw_below(draw, draw_one_in(draw, 2) ? 20 : 100000));
+    if (draw_one_in(draw, 20))
+        return DRAW_TEXT(draw, "room=1MiB", "room=200MiB", "room=2048MiB", "room=2049MiB",
+                         "room=0MiB", "room=1", "room=1GiB", "object_cells_max=16777217",
+                         "revisions=100000000000000");
     if (draw_oddity(draw))
         return DRAW_TEXT(draw, "reads_open=2", "leases_max=4194305", "colour=1", "clock",
                          "clock.kernel=1");
@@ -59,6 +66,10 @@ struct wire_event draw_namespace(struct draw *draw)
     struct payload_NamespaceRootReplaced asked = {.owner = draw_key(draw)};
     const bool creates = draw_one_in(draw, 3);
 
+    if (draw->flavour->joint == JOINT_RIVALS
+            ? !creates && draw->space == 0
+            : draw->flavour->joint == JOINT_ANYHOW && !draw_one_in(draw, 4))
+        asked.owner = joint_root_key;
     if (creates)
         draw->space_name = span_of_text("new");
     asked.name = draw_oddity(draw) ? span_of_text("team") : draw->space_name;
@@ -71,8 +82,20 @@ struct wire_event draw_namespace(struct draw *draw)
                                                         asked.expires_at_ms, asked.approvals}});
     asked.capability_id = DRAW_TEXT(draw, "root", "root", "root", "second", "c0");
     asked.number = draw->model->spaces.at[draw->space].n_root_changes + 1 + draw_oddity(draw);
-    asked.keep_delegations = draw_one_in(draw, 2);
+    asked.keep_delegations = !draw_one_in(draw, draw->flavour->joint == JOINT_NONE ? 2 : 6);
     asked.release_leases = draw_one_in(draw, 2);
     return draw_encode(draw, EVENT_NamespaceRootReplaced,
                        &(union event_payload){.NamespaceRootReplaced = asked});
+}
+
+struct wire_event draw_root_approval(struct draw *draw, struct payload_RootActsApproved asked)
+{
+    if (draw_oddity(draw))
+        asked.name = span_of_text("team");
+    asked.number += draw_oddity(draw);
+    asked.acts.b[0] ^= draw_oddity(draw);
+    asked.expires_at_ms = draw_expiry(draw);
+    asked.approvals = draw_approvals(draw);
+    return draw_encode(draw, EVENT_RootActsApproved,
+                       &(union event_payload){.RootActsApproved = asked});
 }

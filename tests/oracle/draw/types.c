@@ -2,6 +2,7 @@
 #include "common/platform/schema/definition_json.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/schema/approval_name.h"
 #include "common/pure/schema/policy_capability.h"
 #include "common/pure/step/step.h"
 #include "tests/oracle/draw/draw.h"
@@ -45,20 +46,27 @@ static struct span make_variant(const struct flavour *flavour, uint32_t family, 
     const uint32_t first = rng_below(policy, 2), n_keys = 1 + (1 + rng_below(policy, 7)) % 4;
     const struct key keys[] = {key_numbered(first), key_numbered(first + 1),
                                key_numbered(first + 2), key_numbered(first + 3)};
-    const struct definition_options options = {keys, n_keys,
-                                               .need = 1 + rng_below(policy, n_keys / 2 + 1)};
+    const uint32_t need = 1 + rng_below(policy, n_keys / 2 + 1);
+    const struct joint_name groups[][4] = {{{"a"}, {"b"}, {"a"}, {"b"}},
+                                           {{"b"}, {"a"}, {"a"}, {"c"}}};
+    const uint32_t grouping = need <= 2 ? rng_below(rng_chance(&own, 300) ? &own : policy, 6) : 2;
+    const struct definition_options options = {keys, n_keys, need,
+                                               .groups = grouping < 2 ? groups[grouping] : NULL};
     const bool is_retired = variant == N_VARIANTS - 1 && rng_chance(&own, 600);
     const bool has_early_state = rng_chance(&own, 200); /* which renumbers the others */
     const bool has_union = rng_chance(&shared, 150);
-    const struct span text = text_of(
-        "{'type':'x',%s'states':{%s%s,'open':{'lapse':{'after_ms':%u,'to':'late'}},"
-        "'late':{'lapse':{'after_ms':2000,'to':'none'}}},'steps':{%s%s,'%s':{'to':'open',"
-        "'payload':{%s'properties':{'n':{'type':'integer','maximum':%u}}}}}}",
-        is_retired ? "'retired':true," : "", has_early_state ? "'aside':{}," : "", shape->states,
-        TICK_MS * (4 + rng_below(&own, 80)),
-        has_early_state ? "'x.Aside':{'from':'late','to':'aside'}," : "", shape->steps,
-        shape->first_step, has_union ? "'oneOf':[{'required':['n']},{'required':['m']}]," : "",
-        9 + variant / 2);
+    /* Only from rules 5 on may the second follow the first. */
+    const char *one_of = variant < 2
+                             ? "'oneOf':[{'required':['n']},{'required':['m']}],"
+                             : "'oneOf':[{'required':['n']},{'required':['m']},{'const':{}}],";
+    const struct span text =
+        text_of("{'type':'x',%s'states':{%s%s,'open':{'lapse':{'after_ms':%u,'to':'late'}},"
+                "'late':{'lapse':{'after_ms':2000,'to':'none'}}},'steps':{%s%s,'%s':{'to':'open',"
+                "'payload':{%s'properties':{'n':{'type':'integer','maximum':%u}}}}}}",
+                is_retired ? "'retired':true," : "", has_early_state ? "'aside':{}," : "",
+                shape->states, TICK_MS * (4 + rng_below(&own, 80)),
+                has_early_state ? "'x.Aside':{'from':'late','to':'aside'}," : "", shape->steps,
+                shape->first_step, has_union ? one_of : "", 9 + variant / 2);
     struct definition *definition = NULL;
     struct error_detail detail = {""};
 
@@ -100,8 +108,8 @@ static struct key draw_approver(struct draw *draw, const struct model_version *t
 
     if (type == NULL || definition_approvers(type->definition).n_keys == 0)
         return any;
-    return definition_approvers(type->definition)
-        .keys[choice % definition_approvers(type->definition).n_keys];
+    const struct definition_approvers listed = definition_approvers(type->definition);
+    return (draw_one_in(draw, 6) ? listed.keys : type->holders)[choice % listed.n_keys];
 }
 
 struct wire_event draw_definition(struct draw *draw)
@@ -196,6 +204,9 @@ static struct span draw_envelope(struct draw *draw, const struct model_version *
                    step = draw_rule(draw, definition, from);
     const struct definition_step rule = definition_step(definition, step);
     const struct key approver = draw_approver(draw, type);
+    const struct key creator = object != NULL && !draw_one_in(draw, 6)
+                                   ? model_creator(draw->model, object)
+                                   : now.typed.creator;
     uint32_t to = draw_below(draw, definition_n_states(definition));
 
     if (!draw_oddity(draw) && rule.to[from] != 0)
@@ -204,7 +215,7 @@ static struct span draw_envelope(struct draw *draw, const struct model_version *
     if (!draw_one_in(draw, 4) && rule.to[from] != 0)
         asked->state = definition_state(definition, to).name;
     draw_sign_as(draw, rule.needs_approval                      ? &approver
-                       : rule.is_creator_only && object != NULL ? &now.typed.creator
+                       : rule.is_creator_only && object != NULL ? &creator
                                                                 : NULL);
     if (draw_oddity(draw) != rule.needs_approval) {
         asked->vote = votes[draw_below(draw, N_ELEMENTS(votes))];
@@ -222,6 +233,19 @@ static struct span draw_envelope(struct draw *draw, const struct model_version *
     return rule.name;
 }
 
+/* The id that the library derives for this content, and for the signer or another key. */
+static struct span draw_derived_id(struct draw *draw, struct span prefix,
+                                   const struct step_envelope *asked)
+{
+    const struct key other = draw_key(draw);
+    const struct hash digest =
+        approval_digest(draw_one_in(draw, 2) ? &other : &draw->signer, step_data(asked));
+    char name[APPROVAL_NAME_DIGITS + 1];
+
+    approval_name(&digest, prefix, name);
+    return text_of("%s%s", prefix.data, name);
+}
+
 struct wire_event draw_step(struct draw *draw)
 {
     static uint8_t bytes[EVENT_ENCODED_MAX];
@@ -234,6 +258,8 @@ struct wire_event draw_step(struct draw *draw)
         event.type = draw_envelope(draw, type, &asked);
     else if (!draw_one_in(draw, 4))
         return draw_definition(draw);
+    if (model_object(draw->model, draw->space, asked.resource) == NULL && draw_one_in(draw, 10))
+        asked.resource = draw_derived_id(draw, prefix, &asked);
     event.payload = span_of(bytes, step_envelope_encode(&asked, bytes, sizeof(bytes)));
     return event;
 }

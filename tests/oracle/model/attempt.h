@@ -34,6 +34,7 @@ struct attempt {
     /* The present event. */
     const struct bundle_view *bundle;
     struct key signer;
+    bool follows_approval; /* a RootActsApproved has come earlier in the bundle */
     uint32_t space, position;
     uint64_t bundle_seq, seq;
     enum outcome told; /* the product's outcome, for the few decisions that are inputs */
@@ -58,6 +59,11 @@ static inline uint32_t attempt_grow(uint32_t *n)
         if (checked != OUTCOME_APPLIED)                                                            \
             return checked;                                                                        \
     } while (0)
+
+static inline uint64_t larger(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
 
 static inline uint64_t smaller(uint64_t a, uint64_t b)
 {
@@ -112,6 +118,7 @@ void attempt_expect_no_record(struct attempt *attempt);
 /* ---- block.c ---- */
 
 void model_execute(struct attempt *attempt);
+bool model_has_signed(const struct model *model, const struct key *key);
 
 /* ---- governance.c ---- */
 
@@ -119,9 +126,30 @@ enum outcome model_change_parameter(struct attempt *attempt);
 enum outcome model_create_namespace(struct attempt *attempt);
 enum outcome model_replace_root(struct attempt *attempt);
 enum outcome model_follow_validators(struct attempt *attempt);
+enum outcome model_approve_acts(struct attempt *attempt);
+
+/* ---- members.c ---- */
+
+/* Checks a grant in a joint namespace, and gives a child of the root its member. */
+enum outcome model_check_members(const struct attempt *attempt, struct model_capability *child);
+enum outcome model_assign_member(struct attempt *attempt);
+bool model_member_may_revoke(const struct attempt *attempt, const struct model_capability *child);
+bool model_may_step_on(const struct attempt *attempt, const struct model_object *object);
+void model_note_type_owner(const struct attempt *attempt, struct model_version *version);
+bool model_may_govern(const struct attempt *attempt, const struct model_version *type);
+
+/* ---- interference.c: before and after each event ---- */
+
+void model_note_possessions(const struct attempt *attempt);
+void model_expect_no_interference(struct attempt *attempt, enum outcome outcome);
+/* `changed` has a bit for each approver whose yes or no a vote changes. */
+void model_expect_votes_kept(struct attempt *attempt, const struct model_version *type,
+                             uint64_t changed);
 
 /* ---- keys.c ---- */
 
+/* Seats, names and requests go to the newest keys. */
+void model_follow_rotations(struct model *model);
 bool model_speaks_for(const struct model *model, const struct key *signer, const struct key *key);
 /* The same for a holder's name that is a key in hex. */
 bool model_is_holder(const struct model *model, const struct key *signer, struct span holder);
@@ -144,6 +172,10 @@ bool model_descends(const struct model *model, uint32_t capability, uint32_t anc
 /* The capability at or above this one whose leases were released. */
 const struct model_capability *model_released_above(const struct model *model, uint32_t capability);
 /* Does the key hold this capability or one above it, live and with power over its leases? */
+bool model_is_valid_key_name(struct span name);
+/* NULL: the key has no login that is remembered. */
+const struct model_capability *model_login(const struct model *model, uint32_t space,
+                                           const struct key *key);
 bool model_is_above(const struct model *model, const struct key *key, uint32_t capability);
 
 typedef bool model_test(const struct model *model, uint32_t capability, const void *context);
@@ -178,6 +210,7 @@ void model_revoke_tree(struct model *model, uint32_t capability);
 void model_expire_capabilities(struct attempt *attempt);
 enum outcome model_grant(struct attempt *attempt);
 enum outcome model_delegate(struct attempt *attempt);
+enum outcome model_enrol(struct attempt *attempt);
 enum outcome model_revoke(struct attempt *attempt);
 
 /* ---- lease_ends.c ---- */
@@ -227,6 +260,7 @@ enum outcome model_bind_object(const struct attempt *attempt, struct span resour
                                const struct hash *id, struct object_fact *object);
 /* Charges the signer's capability that has this right. */
 enum outcome model_store(struct attempt *attempt, struct model_object object, struct span right);
+void model_insert_object(struct model *model, const struct model_object *object);
 void model_note_object(struct model *model, enum model_change_kind kind,
                        const struct model_object *object, uint64_t seq);
 void model_expire_object(struct attempt *attempt, struct model_object *object, uint64_t revision);
@@ -249,6 +283,12 @@ enum outcome model_consent(struct attempt *attempt);
 /* ---- seats.c ---- */
 
 uint32_t model_approver(const struct model_version *version, const struct key *key);
+/* The approvers whose seats the key holds, a bit each, and the one with which it votes. */
+uint64_t model_seats_of(const struct model_version *version, const struct key *key);
+uint32_t model_voter(const struct model *model, const struct model_version *version,
+                     const struct key *key);
+bool model_share_group(const struct definition *definition, uint32_t i, uint32_t j);
+uint32_t model_count_groups(const struct definition *definition, uint64_t approvers);
 /* The approvers for which the signer speaks, a bit each. */
 uint64_t model_own_votes(const struct attempt *attempt, const struct model_version *version);
 enum outcome model_check_approver(const struct attempt *attempt, const struct model_version *type);

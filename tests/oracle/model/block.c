@@ -9,23 +9,30 @@ static const struct handler {
     const char *right;
     bool has_resource; /* as its first field, which the right has to cover */
     bool is_of_nodes;  /* a node's key may sign it */
+    bool is_of_root;   /* the root of a joint namespace may send it */
 } handlers[EVENT_NONE + 1] = {
-    [EVENT_CapabilityGranted] = {model_grant, .right = "capability/grant"},
+    [EVENT_CapabilityGranted] = {model_grant, .right = "capability/grant", .is_of_root = true},
     [EVENT_CapabilityDelegated] = {model_delegate, .right = "capability/delegate"},
-    [EVENT_CapabilityRevoked] = {model_revoke, .right = "capability/revoke"},
+    [EVENT_CapabilityRevoked] = {model_revoke, .is_of_root = true},
+    [EVENT_KeyEnrolled] = {.run = model_enrol},
+    [EVENT_MemberAssigned] = {model_assign_member, .is_of_root = true},
+    [EVENT_RootActsApproved] = {model_approve_acts, .is_of_nodes = true},
     [EVENT_KeyRotated] = {.run = model_rotate},
-    [EVENT_KeyNamed] = {.run = model_name_key},
+    [EVENT_KeyNamed] = {.run = model_name_key, .is_of_root = true},
     [EVENT_LeaseIssued] = {model_issue, "lease/issue", .has_resource = true},
     [EVENT_LeaseRenewed] = {model_renew, "lease/renew", .has_resource = true},
     [EVENT_LeaseRenewedWithGrace] = {model_renew, "lease/renew", .has_resource = true},
-    [EVENT_LeaseReleased] = {model_release, "lease/release", .has_resource = true},
+    [EVENT_LeaseReleased] = {model_release, "lease/release", .has_resource = true,
+                             .is_of_root = true},
     [EVENT_LeaseAwaited] = {model_await, "lease/issue", .has_resource = true},
     [EVENT_LeaseClaimed] = {model_claim_or_abandon, "lease/issue", .has_resource = true},
     [EVENT_LeaseAbandoned] = {model_claim_or_abandon, "lease/issue", .has_resource = true},
     [EVENT_ObjectsChanged] = {model_transact, .right = "object/write"},
     [EVENT_ObjectsTransacted] = {model_transact, .right = "object/write"},
-    [EVENT_SchemaRegistered] = {model_register, "schema/register", .has_resource = true},
-    [EVENT_SchemaDefined] = {model_register, "schema/register", .has_resource = true},
+    [EVENT_SchemaRegistered] = {model_register, "schema/register", .has_resource = true,
+                                .is_of_root = true},
+    [EVENT_SchemaDefined] = {model_register, "schema/register", .has_resource = true,
+                             .is_of_root = true},
     [EVENT_SchemaApproved] = {.run = model_consent},
     [EVENT_ParameterChanged] = {.run = model_change_parameter},
     [EVENT_NamespaceCreated] = {.run = model_create_namespace},
@@ -64,6 +71,14 @@ static bool is_replayed(const struct model *model, const struct wire_bundle_body
     return false;
 }
 
+bool model_has_signed(const struct model *model, const struct key *key)
+{
+    for (const struct model_nonce *used = model->nonces; used != NULL; used = used->older)
+        if (key_eq(&used->key, key))
+            return true;
+    return false;
+}
+
 /* Is called with the bundle's first event. */
 static enum outcome check_bundle(struct attempt *attempt)
 {
@@ -92,6 +107,8 @@ static enum outcome check_bundle(struct attempt *attempt)
     if (model_space(model, body->space) == MODEL_NONE &&
         (attempt->type != EVENT_NamespaceCreated || attempt->bundle->events.n > 1))
         return OUTCOME_UNKNOWN_NAMESPACE;
+    if (model_actor(model, &body->actor) != NULL)
+        model_actor(model, &body->actor)->is_unused = false;
     return OUTCOME_APPLIED;
 }
 
@@ -157,6 +174,11 @@ static void execute_event(struct attempt *attempt, const struct wire_event *even
     struct model *model = attempt->model;
     struct model_step step;
 
+    if (outcome == OUTCOME_APPLIED && attempt->follows_approval)
+        outcome = !model_is_t0(&attempt->signer)       ? OUTCOME_NOT_APPROVED
+                  : handlers[attempt->type].is_of_root ? OUTCOME_APPLIED
+                                                       : OUTCOME_NO_RIGHT;
+    attempt->follows_approval |= attempt->type == EVENT_RootActsApproved && model->rules >= 5;
     if (outcome == OUTCOME_APPLIED && model_is_rotated(model, &attempt->signer))
         outcome = OUTCOME_KEY_ROTATED_AWAY;
     if (outcome == OUTCOME_APPLIED)
@@ -168,9 +190,12 @@ static void execute_event(struct attempt *attempt, const struct wire_event *even
     struct model_record *record = APPEND(model->records);
     *record = (struct model_record){attempt->space, attempt->seq, event->type, outcome,
                                     attempt->bundle->id};
-    if (outcome == OUTCOME_APPLIED)
+    if (outcome == OUTCOME_APPLIED) {
+        model_note_possessions(attempt);
         record->outcome = is_step(attempt, event) ? model_take_step(attempt, &step)
                                                   : handlers[attempt->type].run(attempt);
+        model_expect_no_interference(attempt, record->outcome);
+    }
     compare_outcome(attempt, event, record->outcome);
 }
 
@@ -182,6 +207,7 @@ static void execute_bundle(struct attempt *attempt, const struct bundle_view *bu
 
     attempt->bundle = bundle;
     attempt->signer = bundle->body.actor;
+    attempt->follows_approval = false;
     attempt->space = space != MODEL_NONE ? space : 0;
     attempt->bundle_seq = model_next_seq(attempt->model, attempt->space);
     for (uint32_t i = 0; i < bundle->events.n && attempt->difference == NULL; i++) {
@@ -208,13 +234,17 @@ static void begin_block(struct attempt *attempt)
     model->height++;
     model->time_ms = time_ms;
     model->rules = model->parameters.rules_version;
-    if (model->raises_revisions && model->token_offset == 0)
-        model->token_offset = time_ms * 1000;
+    if (model->raises_revisions && model->token_offset < (old_rules < 5 ? 1 : REVISIONS_END))
+        model->token_offset = larger(model->token_offset, time_ms * 1000);
+    model->token_offset = larger(model->token_offset, model->chosen_revisions);
+    model->raises_revisions = false;
     model_expire_capabilities(attempt);
     EACH (version, model->versions)
         for (uint32_t i = 0; old_rules < 4 && i < definition_approvers(version->definition).n_keys;
              i++)
             model_find_seat(attempt, version, i);
+    if (old_rules < 5)
+        model_follow_rotations(model);
     model_settle_leases(attempt);
     model_expire_leases(attempt);
     model_end_leased_objects(attempt);

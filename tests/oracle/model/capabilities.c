@@ -1,4 +1,7 @@
 /* Grants, delegations, revocations and the expiry of capabilities. */
+#include <sodium.h>
+#include <stdio.h>
+
 #include "tests/oracle/model/attempt.h"
 
 #define DEPTH_MAX 16u
@@ -7,6 +10,16 @@ struct model_capability *model_capability(const struct model *model, uint32_t sp
 {
     EACH (capability, model->capabilities)
         if (!capability->is_forgotten && capability->space == space && span_eq(capability->id, id))
+            return capability;
+    return NULL;
+}
+
+const struct model_capability *model_login(const struct model *model, uint32_t space,
+                                           const struct key *key)
+{
+    EACH (capability, model->capabilities)
+        if (!capability->is_forgotten && capability->space == space &&
+            capability->login_name.size > 0 && key_eq(&capability->subject, key))
             return capability;
     return NULL;
 }
@@ -77,9 +90,13 @@ enum outcome model_revoke(struct attempt *attempt)
     const bool releases = asked->release_leases && revoked != NULL &&
                           key_is_zero(&revoked->releaser) && has_leases(model, revoked);
 
+    if ((revoked == NULL || revoked != model_login(model, attempt->space, &attempt->signer)) &&
+        !model_may(model, signer_needs(attempt, "capability/revoke", NO_NAME)))
+        return OUTCOME_NO_RIGHT;
     if (!releases)
         REQUIRE(check_live(revoked));
-    if (!model_is_above(model, &attempt->signer, INDEX(model->capabilities, revoked)))
+    if (!model_is_above(model, &attempt->signer, INDEX(model->capabilities, revoked)) &&
+        !model_member_may_revoke(attempt, revoked))
         return OUTCOME_CAPABILITY_NOT_OWNER;
     if (revoked->depth == 0)
         return OUTCOME_NO_RIGHT;
@@ -209,6 +226,37 @@ static bool is_subset_with_room(const struct model *model, uint32_t capability, 
            model_fits_shares(model, capability, &((const struct grant *)context)->demand);
 }
 
+static struct span identity_of(const struct attempt *attempt)
+{
+    return attempt->type == EVENT_KeyEnrolled ? attempt->payload.KeyEnrolled.login : NO_NAME;
+}
+
+static enum outcome check_login(const struct attempt *attempt, struct model_capability *child)
+{
+    const struct model *model = attempt->model;
+    const struct model_capability *parent = &model->capabilities.at[child->parent];
+    const struct span identity = identity_of(attempt);
+    char name[1024];
+
+    if (parent->login_name.size > 0)
+        return OUTCOME_CAPABILITY_TOO_DEEP;
+    if (identity.size == 0)
+        return model->rules >= 5 && span_begins(child->id, span_of_text("@login="))
+                   ? OUTCOME_CAPABILITY_ID_RESERVED
+                   : OUTCOME_APPLIED;
+    if (model_capability(model, child->space, child->id) != NULL)
+        return OUTCOME_KEY_IN_USE;
+    EACH (given, model->names)
+        if (given->space == child->space &&
+            (key_eq(&given->key, &child->subject) || key_eq(&given->key_now, &child->subject)))
+            return OUTCOME_KEY_IN_USE;
+    const struct span member = model_member_of(model, child->parent);
+    (void)snprintf(name, sizeof(name), "%.*s (via %.*s%s%.*s)", SPAN_ARGS(identity),
+                   SPAN_ARGS(parent->id), member.size > 0 ? " of " : "", SPAN_ARGS(member));
+    child->login_name = model_copy(span_of_text(name));
+    return OUTCOME_APPLIED;
+}
+
 static enum outcome grant_from(struct attempt *attempt, uint32_t from, const struct grant *grant)
 {
     struct model *model = attempt->model;
@@ -226,6 +274,8 @@ static enum outcome grant_from(struct attempt *attempt, uint32_t from, const str
         return OUTCOME_CAPABILITY_TOO_DEEP;
     if (child.expires_ms > 0 && child.expires_ms <= model->time_ms)
         return OUTCOME_CAPABILITY_EXPIRED;
+    REQUIRE(check_login(attempt, &child));
+    REQUIRE(model_check_members(attempt, &child));
     if (namesake != NULL && !is_spare(attempt, namesake))
         return OUTCOME_CAPABILITY_EXISTS;
     if (model_is_rotated(model, &child.subject))
@@ -248,20 +298,53 @@ enum outcome model_grant(struct attempt *attempt)
     return grant_from(attempt, from, &grant);
 }
 
-enum outcome model_delegate(struct attempt *attempt)
+static enum outcome delegate(struct attempt *attempt, struct span parent,
+                             const struct payload_CapabilityGranted *fields)
 {
-    const struct payload_CapabilityDelegated *asked = &attempt->payload.CapabilityDelegated;
-    const struct model_capability *from =
-        model_capability(attempt->model, attempt->space, asked->from);
-    const struct payload_CapabilityGranted fields = {
-        asked->capability_id,   asked->subject,    asked->rights,     asked->expires_at_ms,
-        asked->resource_prefix, asked->leases_max, asked->actors_max, asked->ttl_ms};
+    const struct model_capability *from = model_capability(attempt->model, attempt->space, parent);
 
     REQUIRE(check_live(from));
     if (!key_eq(&from->subject, &attempt->signer))
         return OUTCOME_CAPABILITY_NOT_OWNER;
     if (!model_rights_cover(from->rights, span_of_text("capability/delegate")))
         return OUTCOME_NO_RIGHT;
-    const struct grant grant = read_grant(attempt, &fields);
+    struct grant grant = read_grant(attempt, fields);
+    if (identity_of(attempt).size > 0 && from->expires_ms > 0)
+        grant.child.expires_ms = smaller(grant.child.expires_ms, from->expires_ms);
     return grant_from(attempt, INDEX(attempt->model->capabilities, from), &grant);
+}
+
+enum outcome model_delegate(struct attempt *attempt)
+{
+    const struct payload_CapabilityDelegated *asked = &attempt->payload.CapabilityDelegated;
+    const struct payload_CapabilityGranted fields = {
+        asked->capability_id,   asked->subject,    asked->rights,     asked->expires_at_ms,
+        asked->resource_prefix, asked->leases_max, asked->actors_max, asked->ttl_ms};
+
+    return delegate(attempt, asked->from, &fields);
+}
+
+static bool is_valid_login(const struct payload_KeyEnrolled *asked)
+{
+    char id[ID_BYTES_MAX] = "@login=";
+
+    (void)sodium_bin2hex(id + strlen(id), 33, asked->subject.b, 16);
+    return span_eq(asked->capability_id, span_of_text(id)) && asked->from.size > 0 &&
+           asked->ttl_ms > 0 && model_is_valid_key_name(asked->login);
+}
+
+/* Its payload begins like that of a CapabilityGranted. */
+enum outcome model_enrol(struct attempt *attempt)
+{
+    const struct span from = attempt->payload.KeyEnrolled.from;
+    const char *right = from.size > 0 ? "capability/delegate" : "capability/grant";
+
+    if (model_rights_text(&attempt->payload.KeyEnrolled.rights).size == 0)
+        return OUTCOME_BAD_PAYLOAD;
+    if (!model_may(attempt->model, signer_needs(attempt, right, NO_NAME)))
+        return OUTCOME_NO_RIGHT;
+    if (identity_of(attempt).size > 0 && !is_valid_login(&attempt->payload.KeyEnrolled))
+        return OUTCOME_BAD_PAYLOAD;
+    return from.size > 0 ? delegate(attempt, from, &attempt->payload.CapabilityGranted)
+                         : model_grant(attempt);
 }

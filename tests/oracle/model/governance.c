@@ -41,15 +41,32 @@ static enum outcome check_approval(const struct model *model, uint64_t expires_m
     return is_approved ? OUTCOME_APPLIED : OUTCOME_NOT_APPROVED;
 }
 
+static enum outcome assign_room(struct model *next, uint64_t mib)
+{
+    uint64_t *limits = next->parameters.limits;
+    const uint64_t n_objects = smaller(16384 * mib, 2097152);
+
+    if (next->rules < 5 || mib < 1 || mib > 2048)
+        return OUTCOME_BAD_PAYLOAD;
+    limits[LIMIT_leases_max] = larger(limits[LIMIT_leases_max], 256 * mib);
+    limits[LIMIT_objects_max] = larger(limits[LIMIT_objects_max], n_objects);
+    limits[LIMIT_object_cells_max] =
+        larger(limits[LIMIT_object_cells_max], 16384 * mib + n_objects);
+    return OUTCOME_APPLIED;
+}
+
 static enum outcome assign_number(struct model *next, const char *name, const char *text)
 {
     char *end;
     const uint64_t value = strtoull(text, &end, 10);
 
+    if (strcmp(name, "room") == 0 && strcmp(end, "MiB") == 0)
+        return assign_room(next, value);
     if (end == text || *end != 0)
         return OUTCOME_BAD_PAYLOAD;
     for (enum limit limit = 0; limit < LIMITS && next->rules >= 3; limit++) {
-        if (strcmp(name, limit_info(limit)->name) != 0 || value > limit_info(limit)->highest)
+        if (strcmp(name, limit_info(limit)->name) != 0 || value > limit_info(limit)->highest ||
+            (next->rules < 5 && value > 16777216))
             continue;
         if (value < next->parameters.limits[limit])
             return OUTCOME_LIMIT_LOWERED;
@@ -60,6 +77,9 @@ static enum outcome assign_number(struct model *next, const char *name, const ch
         next->parameters.reads_open = value;
     else if (strcmp(name, "rules_version") == 0 && value >= next->rules)
         next->parameters.rules_version = value;
+    else if (strcmp(name, "revisions") == 0 && next->rules >= 5 && value > 0 &&
+             value < REVISIONS_END)
+        next->chosen_revisions = value;
     else
         return OUTCOME_BAD_PAYLOAD;
     return OUTCOME_APPLIED;
@@ -95,6 +115,7 @@ enum outcome model_change_parameter(struct attempt *attempt)
                                      (rewinds && validators_approve)));
     if (clock != MODEL_NONE)
         next.spaces.at[clock].has_wall_clock = is_wall;
+    next.raises_revisions &= next.token_offset < next.time_ms * 1000;
     *attempt->model = next;
     return OUTCOME_APPLIED;
 }
@@ -150,6 +171,7 @@ enum outcome model_replace_root(struct attempt *attempt)
     REQUIRE(check_approval(model, asked->expires_at_ms, t0_approves(model, asked->approvals)));
 
     space->n_root_changes++;
+    space->has_replaced_root = true;
     root->subject = root->granter = asked->owner;
     model_add_actor(model, &asked->owner);
     EACH (child, model->capabilities)
@@ -159,5 +181,27 @@ enum outcome model_replace_root(struct attempt *attempt)
         if (asked->release_leases &&
             model_descends(model, lease->payer, INDEX(model->capabilities, root)))
             lease->is_released_by_t0 = true;
+    return OUTCOME_APPLIED;
+}
+
+enum outcome model_approve_acts(struct attempt *attempt)
+{
+    const struct payload_RootActsApproved *asked = &attempt->payload.RootActsApproved;
+    const struct model *model = attempt->model;
+    struct model_space *space = &model->spaces.at[attempt->space];
+    const struct hash acts =
+        bundle_events_hash(attempt->bundle->events.items + 1, attempt->bundle->events.n - 1);
+
+    if (attempt->position > 0 || !span_eq(asked->name, space->name))
+        return OUTCOME_BAD_PAYLOAD;
+    if (!model_is_joint(model, attempt->space))
+        return OUTCOME_NOT_JOINT;
+    if (asked->number != space->n_root_changes + 1)
+        return OUTCOME_ROOT_CHANGED;
+    REQUIRE(check_approval(model, asked->expires_at_ms, t0_approves(model, asked->approvals)));
+    if (!hash_eq(&acts, &asked->acts))
+        return OUTCOME_ACTS_ALTERED;
+    space->n_root_changes++;
+    memset(&attempt->signer, 0xff, sizeof(attempt->signer));
     return OUTCOME_APPLIED;
 }

@@ -83,6 +83,13 @@ static uint32_t next_payer(const struct model *model, const struct model_lease *
                             : lease->payer;
 }
 
+struct span model_member_of_lease(const struct model *model, const struct model_lease *lease)
+{
+    const uint32_t payer = next_payer(model, lease);
+
+    return payer != MODEL_NONE ? model_member_of(model, payer) : NO_NAME;
+}
+
 bool model_is_unsettled(const struct model *model, const struct model_lease *lease)
 {
     return next_payer(model, lease) != lease->payer;

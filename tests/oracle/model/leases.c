@@ -37,9 +37,12 @@ static bool may_renew(const struct model *model, const struct key *key,
 bool model_may_release(const struct attempt *attempt, const struct model_lease *lease)
 {
     const struct model *model = attempt->model;
+    const struct model_capability *payer = &model->capabilities.at[lease->payer];
+    const bool is_voucher =
+        payer->login_name.size > 0 && model_speaks_for(model, &attempt->signer, &payer->granter);
 
     return is_issuer_or_holder(model, &attempt->signer, lease) ||
-           (model_is_above(model, &attempt->signer, lease->payer) &&
+           (model_is_above(model, &attempt->signer, lease->payer) && !is_voucher &&
             model_heir(model, lease, &attempt->signer, model->capabilities.n) == MODEL_NONE);
 }
 
@@ -91,12 +94,20 @@ enum outcome model_give_lease(struct attempt *attempt, const struct model_waiter
     lease.is_stray = model_is_unsettled(model, &lease);
     lease.token = model->token_offset + lease.seq;
     *APPEND(model->leases) = lease;
+    if (model->rules >= 5 && (is_provisional || model_is_joint(model, lease.space)))
+        DERIVE(attempt, lease.space, PartyNamed, .lease_id = lease.id, .token = lease.token,
+               .issuer = lease.issuer, .member = model_member_of(model, lease.payer));
 
     /* The event's own record precedes those of the leases that have made room for it. */
     struct model_change *change = APPEND(model->changes);
     for (; !is_provisional && INDEX(model->changes, change) > n_changes; change--)
         change[0] = change[-1];
-    *change = (struct model_change){LEASE_IS_GRANTED, lease.space, lease.seq, .lease = lease};
+    *change = (struct model_change){LEASE_IS_GRANTED,
+                                    lease.space,
+                                    lease.seq,
+                                    .lease = lease,
+                                    .names_party = model->rules >= 5,
+                                    .member = model_member_of(model, lease.payer)};
     return OUTCOME_APPLIED;
 }
 

@@ -31,6 +31,7 @@
 struct model_space {
     struct span name;
     uint64_t n_records, n_root_changes;
+    bool has_replaced_root;
     bool has_wall_clock;
 };
 
@@ -39,6 +40,7 @@ struct model_actor {
     struct key origin;    /* the first key of its actor */
     struct key successor; /* zero: the key is in use */
     uint64_t rotated_ms;
+    bool is_unused; /* it became an actor under rules 5, and has done nothing since */
 };
 
 /* Capabilities keep their index for ever, so a lower index means an older capability. */
@@ -56,6 +58,9 @@ struct model_capability {
     uint64_t needed_height; /* the last block after which something still depended on it */
     struct key releaser;    /* zero unless it was revoked with release_leases */
     uint32_t n_at_release;  /* only the capabilities of that moment can inherit its leases */
+    struct span member;     /* of a child of the root */
+    struct key approved_key;
+    struct span login_name; /* empty unless it is a login */
 };
 
 struct model_lease {
@@ -96,6 +101,8 @@ struct model_object {
     struct object_fact fact;
     struct span type_prefix; /* empty for a plain object */
     struct key requester;
+    /* Under rules 5, the present keys of the two actors. Zero once that actor is forgotten. */
+    struct key creator_now, requester_now;
     uint64_t entered_ms;
 };
 
@@ -113,7 +120,10 @@ struct model_version {
     const struct definition *definition;
     uint32_t compatible_since, votes_since; /* numbers of versions */
     struct key registrant;
+    uint32_t branch; /* the root, or its child, below which it was registered */
+    struct span member;
     uint64_t time_ms, height, seq;
+    struct key holders[DEFINITION_APPROVERS_MAX]; /* of the seats */
     struct model_seat seats[DEFINITION_APPROVERS_MAX];
     struct model_consent {
         struct hash digest;
@@ -125,6 +135,7 @@ struct model_name {
     uint32_t space;
     struct key key, named_by;
     struct span name;
+    struct key key_now;
 };
 
 struct model_record {
@@ -148,6 +159,8 @@ struct model_change {
     uint32_t space;
     uint64_t seq;
     struct model_lease lease;
+    bool names_party; /* of a grant */
+    struct span member;
     struct object_fact object; /* with the revision of the change */
 };
 
@@ -165,13 +178,23 @@ struct model_change {
     X(records, struct model_record)                                                                \
     X(changes, struct model_change)
 
+/* What only a test knows about a joint namespace, for the invariant in interference.c. */
+struct model_companies {
+    const char *space;
+    struct span (*of_key)(const struct key *key);     /* the one that can sign with it */
+    struct span (*of_private_name)(struct span name); /* empty for a shared name */
+};
+
 struct model_parameters {
+    const struct model_companies *companies; /* may be NULL */
     uint64_t rules_version, reads_open, time_ahead_max_ms, expiry_heights_max;
     uint64_t limits[LIMITS];
     struct span t0_keys;
     uint64_t t0_threshold;
     const struct hash *schemas; /* by event type */
 };
+
+#define REVISIONS_END UINT64_C(100000000000000) /* revisions=N has at most 14 digits */
 
 struct model {
 #define MODEL_TABLE(name, entry) TABLE(entry) name;
@@ -181,7 +204,8 @@ struct model {
     const struct model_nonce *nonces;
     uint64_t height, time_ms, rules; /* of the newest block */
     uint64_t n_parameter_changes, token_offset, outage_end_ms;
-    bool raises_revisions; /* with the next block */
+    bool raises_revisions;     /* with the next block */
+    uint64_t chosen_revisions; /* the N of the last revisions=N */
 };
 
 /* ---- making states ---- */
@@ -217,6 +241,9 @@ uint32_t model_space(const struct model *model, struct span name);
 struct model_actor *model_actor(const struct model *model, const struct key *key);
 /* The key that speaks for this one now, which is itself unless it was rotated. */
 struct key model_newest_key(const struct model *model, const struct key *key);
+/* The key that acts for the creator of a typed object, and for its last requester. */
+struct key model_creator(const struct model *model, const struct model_object *object);
+struct key model_requester(const struct model *model, const struct model_object *object);
 struct model_capability *model_capability(const struct model *model, uint32_t space,
                                           struct span id);
 struct model_lease *model_lease(const struct model *model, uint32_t space, struct span resource);
@@ -226,6 +253,13 @@ struct model_version *model_version(const struct model *model, uint32_t space, s
                                     uint64_t number);
 /* The version in force of the type that governs the name. */
 struct model_version *model_type(const struct model *model, uint32_t space, struct span name);
+
+bool model_is_t0(const struct key *key);
+bool model_is_joint(const struct model *model, uint32_t space);
+/* These three are empty where there is no member. */
+struct span model_member_of(const struct model *model, uint32_t capability);
+struct span model_member_of_key(const struct model *model, uint32_t space, const struct key *key);
+struct span model_member_of_lease(const struct model *model, const struct model_lease *lease);
 
 /* A key wants to do something. */
 struct model_need {

@@ -58,6 +58,15 @@ static bool has_room(const struct model *model, uint32_t capability, const void 
     return true;
 }
 
+void model_insert_object(struct model *model, const struct model_object *object)
+{
+    struct model_object *at = APPEND(model->objects);
+
+    for (; at > model->objects.at && span_order(at[-1].fact.name, object->fact.name) > 0; at--)
+        at[0] = at[-1];
+    *at = *object;
+}
+
 enum outcome model_store(struct attempt *attempt, struct model_object object, struct span right)
 {
     struct model *model = attempt->model;
@@ -72,10 +81,9 @@ enum outcome model_store(struct attempt *attempt, struct model_object object, st
     if (object.payer == MODEL_NONE)
         return OUTCOME_OBJECT_SHARE_FULL;
     if (at == NULL)
-        for (at = APPEND(model->objects);
-             at > model->objects.at && span_order(at[-1].fact.name, object.fact.name) > 0; at--)
-            at[0] = at[-1];
-    *at = object;
+        model_insert_object(model, &object);
+    else
+        *at = object;
     return OUTCOME_APPLIED;
 }
 

@@ -47,7 +47,14 @@ static struct row lease_row(const struct model *model, const struct model_lease 
             HEX(LEASE_SESSION, lease->session),
             NUMBER(LEASE_MEMBERS, n_members),
             NUMBER(LEASE_PROVISIONAL, lease->unclaimed_ttl_ms > 0),
+            TEXT(LEASE_MEMBER, model_member_of(model, lease->payer)),
         }};
+}
+
+static bool is_listed(const struct model_capability *capability)
+{
+    return !capability->is_forgotten &&
+           (capability->state == ROW_LIVE || !span_begins(capability->id, span_of_text("@login=")));
 }
 
 static struct row capability_row(const struct model *model, uint32_t index)
@@ -75,6 +82,7 @@ static struct row capability_row(const struct model *model, uint32_t index)
                             NUMBER(CAPABILITY_LEASES_LIMIT, own->leases_max),
                             NUMBER(CAPABILITY_N_ACTORS, n_actors),
                             NUMBER(CAPABILITY_ACTORS_LIMIT, own->actors_max),
+                            TEXT(CAPABILITY_MEMBER, model_member_of(model, index)),
                         }};
 }
 
@@ -117,7 +125,7 @@ bool model_row(const struct model *model, enum row_table table, uint32_t space, 
              !model_is_lost(model, &model->leases.at[index]))
         *ret_row = lease_row(model, &model->leases.at[index]);
     else if (table == ROWS_CAPABILITIES && model->capabilities.at[index].space == space &&
-             !model->capabilities.at[index].is_forgotten)
+             is_listed(&model->capabilities.at[index]))
         *ret_row = capability_row(model, index);
     else
         return false;

@@ -15,12 +15,52 @@ uint32_t model_approver(const struct model_version *version, const struct key *k
     return MODEL_NONE;
 }
 
+bool model_share_group(const struct definition *definition, uint32_t i, uint32_t j)
+{
+    const struct span name = definition_approver_group(definition, i);
+
+    return i == j || (name.size > 0 && span_eq(name, definition_approver_group(definition, j)));
+}
+
+uint32_t model_count_groups(const struct definition *definition, uint64_t approvers)
+{
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < definition_approvers(definition).n_keys; i++) {
+        bool is_first = approvers >> i & 1;
+        for (uint32_t j = 0; j < i; j++)
+            is_first &= !(approvers >> j & 1) || !model_share_group(definition, i, j);
+        n += is_first;
+    }
+    return n;
+}
+
+uint64_t model_seats_of(const struct model_version *version, const struct key *key)
+{
+    uint64_t bits = 0;
+
+    for (uint32_t i = 0; i < definition_approvers(version->definition).n_keys; i++)
+        bits |= (uint64_t)key_eq(&version->holders[i], key) << i;
+    return bits;
+}
+
+uint32_t model_voter(const struct model *model, const struct model_version *version,
+                     const struct key *key)
+{
+    const uint64_t own = model_seats_of(version, key);
+
+    for (uint32_t i = 0; i < DEFINITION_APPROVERS_MAX; i++)
+        if ((own >> i & 1) && model_has_vote(model, version, i))
+            return i;
+    return own != 0 ? (uint32_t)__builtin_ctzll(own) : MODEL_NONE;
+}
+
 uint64_t model_own_votes(const struct attempt *attempt, const struct model_version *version)
 {
     uint64_t bits = 0;
 
     for (uint32_t i = 0; i < definition_approvers(version->definition).n_keys; i++)
-        bits |= (uint64_t)model_speaks_for(attempt->model, &attempt->signer, key_at(version, i))
+        bits |= (uint64_t)model_speaks_for(attempt->model, &attempt->signer, &version->holders[i])
                 << i;
     return bits;
 }
@@ -37,14 +77,17 @@ const struct model_seat *model_seat(const struct model *model, const struct mode
 static struct model_need any_capability(const struct model *model,
                                         const struct model_version *version, uint32_t i)
 {
-    return (struct model_need){model_newest_key(model, key_at(version, i)),
+    return (struct model_need){model_newest_key(model, &version->holders[i]),
                                .space = version->space};
 }
 
 bool model_has_vote(const struct model *model, const struct model_version *version, uint32_t i)
 {
     const struct model_seat *seat = model_seat(model, version, i);
-    const struct model_need need = any_capability(model, version, i);
+    const struct model_version *newest = model_version(model, version->space, version->prefix, 0);
+    const uint32_t now = model_approver(newest, key_at(version, i));
+    const struct model_need need =
+        now != MODEL_NONE ? any_capability(model, newest, now) : any_capability(model, version, i);
 
     if (seat->kind >= RESTS_ON_CAPABILITY)
         return model_allows(&model->capabilities.at[seat->capability], need);
@@ -53,7 +96,7 @@ bool model_has_vote(const struct model *model, const struct model_version *versi
 
 enum outcome model_check_approver(const struct attempt *attempt, const struct model_version *type)
 {
-    const uint32_t i = model_approver(type, &attempt->signer);
+    const uint32_t i = model_voter(attempt->model, type, &attempt->signer);
 
     if (i == MODEL_NONE)
         return OUTCOME_VOTE_NOT_APPROVER;
@@ -121,7 +164,8 @@ static void offer_seat(struct attempt *attempt, struct model_version *type, uint
     const bool is_by_owner = model_charge(model, signer_needs(attempt, "schema/register", NO_NAME),
                                           covers_prefix, &prefix) != MODEL_NONE;
 
-    if (offer.kind == RESTS_ON_ANY || (is_bound && !is_by_owner))
+    if (offer.kind == RESTS_ON_ANY ||
+        (is_bound && !(is_by_owner && model_may_govern(attempt, type))))
         return;
     if (!is_bound || model_has_vote(model, type, i)) {
         *seat = is_better(model, offer, *seat) ? offer : *seat;
@@ -137,9 +181,10 @@ void model_offer_seats(struct attempt *attempt, uint32_t capability)
     const struct model *model = attempt->model;
 
     EACH (type, model->versions) {
-        const uint32_t i = model_approver(type, &model->capabilities.at[capability].subject);
-        if (model->rules >= 4 && i != MODEL_NONE &&
-            type == model_type(model, attempt->space, type->prefix))
-            offer_seat(attempt, type, i, capability);
+        const uint64_t own = model_seats_of(type, &model->capabilities.at[capability].subject);
+        for (uint32_t i = 0; i < DEFINITION_APPROVERS_MAX; i++)
+            if (model->rules >= 4 && (own >> i & 1) &&
+                type == model_type(model, attempt->space, type->prefix))
+                offer_seat(attempt, type, i, capability);
     }
 }

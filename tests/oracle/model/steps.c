@@ -1,5 +1,6 @@
 /* The steps and lapses of typed objects (docs/types.md). */
 #include "common/pure/base/hash.h"
+#include "common/pure/schema/approval_name.h"
 #include "tests/oracle/model/steps.h"
 
 /* A `ttl_ms` that is not 0 may shorten the state. */
@@ -168,18 +169,31 @@ enum outcome model_prepare_step(struct attempt *attempt, const struct wire_event
     return OUTCOME_APPLIED;
 }
 
+static enum outcome check_creation(const struct attempt *attempt, const struct model_step *step)
+{
+    const struct hash digest = approval_digest(&attempt->signer, step_data(&step->asked));
+
+    if (definition_is_retired(step->type->definition))
+        return OUTCOME_TYPE_RETIRED;
+    if (model_is_joint(attempt->model, attempt->space) &&
+        definition_approvers(step->type->definition).need > 0 &&
+        approval_name_has_form(step->asked.resource) &&
+        !approval_name_is_bound(step->asked.resource, &digest))
+        return OUTCOME_STEP_NOT_CREATOR;
+    return OUTCOME_APPLIED;
+}
+
 static enum outcome check_start(const struct attempt *attempt, const struct model_step *step,
                                 const struct model_object *object)
 {
     if (!(step->rule.from >> model_state_of(attempt->model, object) & 1))
         return OUTCOME_STEP_WRONG_STATE;
     if (object == NULL)
-        return definition_is_retired(step->type->definition) ? OUTCOME_TYPE_RETIRED
-                                                             : OUTCOME_APPLIED;
-    if (step->rule.is_creator_only &&
-        !model_speaks_for(attempt->model, &attempt->signer, &object->fact.typed.creator))
+        return check_creation(attempt, step);
+    const struct key creator = model_creator(attempt->model, object);
+    if (step->rule.is_creator_only && !key_eq(&attempt->signer, &creator))
         return OUTCOME_STEP_NOT_CREATOR;
-    return OUTCOME_APPLIED;
+    return model_may_step_on(attempt, object) ? OUTCOME_APPLIED : OUTCOME_LEASE_NOT_HOLDER;
 }
 
 static bool is_as_expected(const struct step_envelope *asked, const struct model_object *object)
@@ -222,7 +236,8 @@ static void note_vote(struct attempt *attempt, const struct model_step *step,
     next->fact.typed.no = tally->no;
     next->fact.typed.votes_version = step->type->number;
     if (step->asked.vote == STEP_VOTE_YES)
-        model_find_seat(attempt, step->type, model_approver(step->type, &attempt->signer));
+        model_find_seat(attempt, step->type,
+                        model_voter(attempt->model, step->type, &attempt->signer));
     if (tally->decision == NULL)
         reopen(attempt->model, next);
     else if (model_is_pending(step->type->definition, model_state_of(attempt->model, next)))
@@ -236,11 +251,13 @@ static enum outcome move(struct attempt *attempt, const struct model_step *step,
     struct model_object *object = model_object(model, attempt->space, step->asked.resource);
     struct model_object next = model_next_object(attempt, step->asked.resource);
     const bool stays = step->rule.needs_approval ? tally->decision == NULL : step->rule.stays;
+    const struct key followed = model->rules >= 5 ? attempt->signer : (struct key){{0}};
 
     if (object == NULL) {
         next.type_prefix = step->type->prefix;
         next.fact.typed.type = definition_name(step->type->definition);
         next.fact.typed.creator = attempt->signer;
+        next.creator_now = followed;
     }
     if (!stays) {
         REQUIRE(model_bind_object(attempt, step->asked.lease, &step->asked.lease_id, &next.fact));
@@ -250,6 +267,7 @@ static enum outcome move(struct attempt *attempt, const struct model_step *step,
         note_vote(attempt, step, tally, &next);
     } else if (!stays || step->rule.stores_payload) {
         next.requester = attempt->signer;
+        next.requester_now = followed;
         begin_request(model, &next);
     }
     if (step->rule.stores_payload) {
@@ -275,6 +293,11 @@ enum outcome model_take_step(struct attempt *attempt, const struct model_step *s
         return OUTCOME_OBJECT_TOO_LATE;
     REQUIRE(step->rule.needs_approval ? model_vote(attempt, step, object, &tally)
                                       : check_start(attempt, step, object));
+    if (step->rule.needs_approval) {
+        const struct model_tally before = model_tally(model, object);
+        model_expect_votes_kept(attempt, step->type,
+                                (before.yes ^ tally.yes) | (before.no ^ tally.no));
+    }
     if (!is_as_expected(&step->asked, object))
         return OUTCOME_REVISION_MISMATCH;
     REQUIRE(find_target(step, from, &to));

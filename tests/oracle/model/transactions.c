@@ -190,7 +190,43 @@ static enum outcome write_one(struct attempt *attempt, const struct write *write
     return OUTCOME_APPLIED;
 }
 
-static enum outcome write_all_or_nothing(struct attempt *attempt, const struct transaction *work)
+static bool is_deleted(const struct attempt *attempt, const struct transaction *work,
+                       const struct model_object *object)
+{
+    bool is_found = false;
+
+    for (uint32_t i = 0; i < work->n_writes; i++)
+        is_found |= work->writes[i].edit->action == OBJECT_DELETE &&
+                    selects(attempt, work->writes[i].edit, object);
+    for (uint32_t i = 0; i < work->n_ranges; i++)
+        is_found |= selects(attempt, work->ranges[i], object);
+    return is_found;
+}
+
+/* Takes away all that the transaction deletes, so that it takes no room. */
+static void hide_deleted(struct attempt *attempt, const struct transaction *work)
+{
+    struct model *model = attempt->model;
+
+    for (uint32_t i = model->objects.n; i-- > 0;)
+        if (is_deleted(attempt, work, &model->objects.at[i]))
+            REMOVE(model->objects, &model->objects.at[i]);
+}
+
+/* Brings back the hidden objects that only a range deletes, because its records name them. */
+static void show_ranges(struct attempt *attempt, const struct transaction *work,
+                        const struct model_object *before, uint32_t n_before)
+{
+    for (uint32_t i = 0; i < n_before; i++)
+        if (is_deleted(attempt, work, &before[i]))
+            model_insert_object(attempt->model, &before[i]);
+    for (uint32_t i = 0; i < work->n_writes; i++)
+        if (work->writes[i].edit->action == OBJECT_DELETE)
+            (void)write_one(attempt, &work->writes[i]);
+}
+
+static enum outcome write_all_or_nothing(struct attempt *attempt, const struct transaction *work,
+                                         bool deletes_first)
 {
     static struct model_object saved[MODEL_ENTRIES_MAX];
     struct model *model = attempt->model;
@@ -198,6 +234,8 @@ static enum outcome write_all_or_nothing(struct attempt *attempt, const struct t
     enum outcome outcome = OUTCOME_APPLIED;
 
     memcpy(saved, model->objects.at, n_saved * sizeof(*saved));
+    if (deletes_first)
+        hide_deleted(attempt, work);
     for (uint32_t i = 0; i < work->n_writes && outcome == OUTCOME_APPLIED; i++)
         if (!work->writes[i].grows)
             outcome = write_one(attempt, &work->writes[i]);
@@ -207,6 +245,8 @@ static enum outcome write_all_or_nothing(struct attempt *attempt, const struct t
     if (outcome != OUTCOME_APPLIED) {
         memcpy(model->objects.at, saved, n_saved * sizeof(*saved));
         model->objects.n = n_saved;
+    } else if (deletes_first) {
+        show_ranges(attempt, work, saved, n_saved);
     }
     return outcome;
 }
@@ -280,7 +320,10 @@ enum outcome model_transact(struct attempt *attempt)
     REQUIRE(follow_branches(attempt, &work));
     for (uint32_t i = 0; i < work.n_writes; i++)
         REQUIRE(prepare_write(attempt, &work.writes[i]));
-    REQUIRE(write_all_or_nothing(attempt, &work));
+    enum outcome written = write_all_or_nothing(attempt, &work, false);
+    if (written != OUTCOME_APPLIED && attempt->model->rules >= 5)
+        written = write_all_or_nothing(attempt, &work, true);
+    REQUIRE(written);
     delete_ranges_and_record(attempt, &work);
     return OUTCOME_APPLIED;
 }

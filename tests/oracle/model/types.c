@@ -65,11 +65,10 @@ bool model_consents(const struct model *model, const struct model_version *versi
 static uint32_t count_consents(const struct model *model, const struct model_version *type,
                                const struct hash *digest, uint64_t among)
 {
-    uint32_t n = 0;
-
     for (uint32_t i = 0; i < definition_approvers(type->definition).n_keys; i++)
-        n += (among >> i & 1) && model_consents(model, type, i, digest);
-    return n;
+        if (!model_consents(model, type, i, digest))
+            among &= ~(UINT64_C(1) << i);
+    return model_count_groups(type->definition, among);
 }
 
 enum outcome model_consent(struct attempt *attempt)
@@ -81,7 +80,7 @@ enum outcome model_consent(struct attempt *attempt)
         !hash_eq(&type->digest, &asked->replaces))
         return OUTCOME_SCHEMA_CHANGED;
     REQUIRE(model_check_approver(attempt, type));
-    const uint32_t i = model_approver(type, &attempt->signer);
+    const uint32_t i = model_voter(attempt->model, type, &attempt->signer);
     const uint64_t former_keys = model_own_votes(attempt, type) & ~(UINT64_C(1) << i);
     if (count_consents(attempt->model, type, &asked->digest, former_keys) > 0)
         return OUTCOME_VOTE_REPEATED;
@@ -96,8 +95,31 @@ static bool has_same_approvers(const struct definition *a, const struct definiti
 {
     const struct definition_approvers x = definition_approvers(a), y = definition_approvers(b);
 
+    for (uint32_t i = 1; i < x.n_keys && i < y.n_keys; i++)
+        if (model_share_group(a, i - 1, i) != model_share_group(b, i - 1, i))
+            return false;
     return x.need == y.need && span_eq(span_of(x.keys, x.n_keys * sizeof(struct key)),
                                        span_of(y.keys, y.n_keys * sizeof(struct key)));
+}
+
+/* An approver keeps the seat that it has under the same key, or else under another of its keys. */
+static void give_seat(struct attempt *attempt, const struct model_version *type,
+                      struct model_version *next, uint32_t i)
+{
+    const struct model *model = attempt->model;
+    const struct key *listed = &definition_approvers(next->definition).keys[i];
+    uint32_t before = type != NULL ? model_approver(type, listed) : MODEL_NONE;
+
+    next->holders[i] = model->rules >= 5 ? model_newest_key(model, listed) : *listed;
+    if (type != NULL && before == MODEL_NONE && model_seats_of(type, &next->holders[i]) != 0)
+        before = (uint32_t)__builtin_ctzll(model_seats_of(type, &next->holders[i]));
+    if (before != MODEL_NONE) {
+        next->seats[i] = type->seats[before];
+        next->holders[i] = type->holders[before];
+    } else if (model->rules >= 4) {
+        next->seats[i].since = model_revision(model, attempt->seq);
+        model_find_seat(attempt, next, i);
+    }
 }
 
 /* `type` is the version in force, or NULL. */
@@ -108,8 +130,12 @@ static enum outcome add_version(struct attempt *attempt, const struct model_vers
     const struct model_version *last = model_version(model, next.space, next.prefix, 0);
     const struct definition_approvers approvers = definition_approvers(next.definition);
     const bool continues = type != NULL && !is_breaking;
+    const bool needs_no_room =
+        model->rules >= 5 && type != NULL && !definition_is_retired(type->definition) &&
+        definition_is_retired(next.definition) &&
+        definition_weight(next.definition) <= definition_weight(type->definition) + 64;
 
-    if (attempt->told == OUTCOME_SCHEMA_FULL &&
+    if (attempt->told == OUTCOME_SCHEMA_FULL && !needs_no_room &&
         model->versions.n >= 100) /* this room is an input */
         return attempt->told;
     next.definition =
@@ -119,14 +145,9 @@ static enum outcome add_version(struct attempt *attempt, const struct model_vers
     next.votes_since = continues && has_same_approvers(type->definition, next.definition)
                            ? type->votes_since
                            : next.number;
-    for (uint32_t i = 0; i < approvers.n_keys && model->rules >= 4; i++) {
-        if (type != NULL && model_approver(type, &approvers.keys[i]) != MODEL_NONE) {
-            next.seats[i] = type->seats[model_approver(type, &approvers.keys[i])];
-            continue;
-        }
-        next.seats[i].since = model_revision(model, attempt->seq);
-        model_find_seat(attempt, &next, i);
-    }
+    for (uint32_t i = 0; i < approvers.n_keys; i++)
+        give_seat(attempt, type, &next, i);
+    model_note_type_owner(attempt, &next);
     *APPEND(model->versions) = next;
     return OUTCOME_APPLIED;
 }
@@ -138,12 +159,16 @@ static enum outcome replace_version(struct attempt *attempt, struct model_versio
     const struct model *model = attempt->model;
     const struct model_version *replaced = model_version_named(model, type, &asked->replaces);
     const bool is_breaking =
-        replaced != NULL && !definition_is_compatible(replaced->definition, next->definition, NULL);
+        replaced != NULL &&
+        !(model->rules >= 5 ? definition_is_compatible : definition_is_compatible_in_rules_4)(
+            replaced->definition, next->definition, NULL);
 
     if (is_breaking && !asked->breaking)
         return OUTCOME_SCHEMA_INCOMPATIBLE;
     if (hash_eq(&next->digest, &type->digest))
         return OUTCOME_APPLIED;
+    if (!model_may_govern(attempt, type))
+        return OUTCOME_SCHEMA_NOT_OWNER;
     if (replaced != type)
         return OUTCOME_SCHEMA_CHANGED;
     if (has_objects(model, type) &&
@@ -153,8 +178,9 @@ static enum outcome replace_version(struct attempt *attempt, struct model_versio
         type->proposal = (struct model_consent){next->digest, model->time_ms};
         return OUTCOME_APPLIED;
     }
-    if (count_consents(model, type, &next->digest, ~model_own_votes(attempt, type)) <
-        definition_approvers(type->definition).need)
+    if (!model_is_t0(&attempt->signer) &&
+        count_consents(model, type, &next->digest, ~model_own_votes(attempt, type)) <
+            definition_approvers(type->definition).need)
         return OUTCOME_SCHEMA_NOT_APPROVED;
     return add_version(attempt, type, *next, is_breaking);
 }
@@ -179,7 +205,8 @@ enum outcome model_register(struct attempt *attempt)
 
     if (is_basic)
         asked.breaking = asked.proposal = 0;
-    if (next.definition == NULL)
+    if (next.definition == NULL ||
+        (model->rules < 5 && definition_approvers(next.definition).n_groups > 0))
         return OUTCOME_SCHEMA_INVALID;
     EACH (other, model->versions)
         if (other->space == next.space &&

@@ -86,6 +86,43 @@ struct model_request model_request(const struct model *model, const struct model
 
 /* ---- a vote ---- */
 
+/* Has the key, which is an approver's present one, asked for this? */
+static bool has_asked(const struct model *model, const struct model_object *object,
+                      const struct key *key)
+{
+    const struct key creator = model_creator(model, object),
+                     requester = model_requester(model, object);
+
+    return key_eq(key, &creator) || key_eq(key, &requester);
+}
+
+/* Does the key hold a seat that is listed under the very key that has asked? */
+static bool is_listed_as_asker(const struct model_version *type, const struct model_object *object,
+                               const struct key *key)
+{
+    const uint32_t seats[] = {model_approver(type, &object->fact.typed.creator),
+                              model_approver(type, &object->requester)};
+
+    for (size_t i = 0; i < N_ELEMENTS(seats); i++)
+        if (seats[i] != MODEL_NONE && key_eq(&type->holders[seats[i]], key))
+            return true;
+    return false;
+}
+
+static bool may_yet_say_yes(const struct model *model, const struct model_object *object,
+                            const struct model_tally *tally, uint32_t i)
+{
+    const struct model_version *type = model_type_of(model, object);
+    const struct key *holder = &type->holders[i];
+    const uint64_t own = model_seats_of(type, holder);
+
+    if (!model_has_vote(model, type, i) || (tally->no & own) ||
+        is_listed_as_asker(type, object, holder) ||
+        (model->rules >= 5 && has_asked(model, object, holder)))
+        return false;
+    return tally->yes & own ? tally->yes >> i & 1 : model_voter(model, type, holder) == i;
+}
+
 static enum outcome check_on_pending(const struct attempt *attempt, const struct model_step *step,
                                      const struct model_object *object)
 {
@@ -96,13 +133,17 @@ static enum outcome check_on_pending(const struct attempt *attempt, const struct
 
     if (vote == STEP_VOTE_CANCEL)
         return OUTCOME_STEP_WRONG_STATE;
-    if (model_speaks_for(model, &attempt->signer, &object->fact.typed.creator) ||
-        model_speaks_for(model, &attempt->signer, &object->requester))
+    if (has_asked(model, object, &attempt->signer) ||
+        is_listed_as_asker(step->type, object, &attempt->signer))
         return OUTCOME_VOTE_OWN_REQUEST;
     if (vote == STEP_VOTE_RETRACT)
         return tally.yes & own ? OUTCOME_APPLIED : OUTCOME_VOTE_NO_YES;
     if ((tally.no & own) || ((tally.yes & own) && (vote == STEP_VOTE_YES || model->rules < 4)))
         return OUTCOME_VOTE_REPEATED;
+    const uint32_t voter = model_voter(model, step->type, &attempt->signer);
+    for (uint32_t i = 0; vote == STEP_VOTE_YES && i < DEFINITION_APPROVERS_MAX; i++)
+        if ((tally.yes >> i & 1) && model_share_group(step->type->definition, i, voter))
+            return OUTCOME_VOTE_REPEATED;
     return OUTCOME_APPLIED;
 }
 
@@ -112,7 +153,7 @@ static enum outcome check_vote(const struct attempt *attempt, const struct model
     const struct model *model = attempt->model;
     const enum step_vote vote = step->asked.vote;
     const bool is_owner =
-        vote == STEP_VOTE_CANCEL &&
+        vote == STEP_VOTE_CANCEL && model_may_govern(attempt, step->type) &&
         model_may(model, signer_needs(attempt, "schema/register", step->type->prefix));
 
     /* A retired type may just have lost its last object, and with it its approvers. */
@@ -137,9 +178,9 @@ enum outcome model_vote(const struct attempt *attempt, const struct model_step *
                         const struct model_object *object, struct model_tally *ret_tally)
 {
     const struct definition_approvers approvers = definition_approvers(step->type->definition);
-    const uint32_t voter = model_approver(step->type, &attempt->signer);
+    const uint32_t voter = model_voter(attempt->model, step->type, &attempt->signer);
     const enum step_vote vote = step->asked.vote;
-    uint32_t n_yes = 0, n_possible = 0;
+    uint64_t possible = 0;
 
     REQUIRE(check_vote(attempt, step, object));
     struct model_tally tally = model_tally(attempt->model, object);
@@ -148,12 +189,10 @@ enum outcome model_vote(const struct attempt *attempt, const struct model_step *
         tally.yes |= UINT64_C(1) << voter;
     else if (vote != STEP_VOTE_RETRACT && voter != MODEL_NONE)
         tally.no |= UINT64_C(1) << voter;
-    for (uint32_t i = 0; i < approvers.n_keys; i++) {
-        n_yes += tally.yes >> i & 1;
-        n_possible += !(tally.no >> i & 1) && model_has_vote(attempt->model, step->type, i) &&
-                      !key_eq(&approvers.keys[i], &object->fact.typed.creator) &&
-                      !key_eq(&approvers.keys[i], &object->requester);
-    }
+    for (uint32_t i = 0; i < approvers.n_keys; i++)
+        possible |= (uint64_t)may_yet_say_yes(attempt->model, object, &tally, i) << i;
+    const uint32_t n_yes = model_count_groups(step->type->definition, tally.yes);
+    const uint32_t n_possible = model_count_groups(step->type->definition, possible);
     tally.decision = vote == STEP_VOTE_CANCEL                       ? "cancelled"
                      : n_yes >= approvers.need                      ? "approved"
                      : tally.no != 0 && n_possible < approvers.need ? "denied"

@@ -1,0 +1,212 @@
+/*
+ * The invariant of joint namespaces: no event of one company changes what another company has
+ * there, or makes another's request fail (docs/guarantees.md#between-members).
+ *
+ * It uses neither the model's rules about members nor the names in the ledger. The test says which
+ * company can sign with which key, so a rule that is wrong in the manual, the model and the product
+ * alike still breaks it.
+ */
+#include "common/pure/base/hash.h"
+#include "tests/oracle/model/attempt.h"
+
+struct possession {
+    const char *kind;
+    struct span name;
+    struct hash terms;
+};
+
+/* What the companies other than the signer's have. */
+struct possessions {
+    const struct model *model;
+    uint32_t space;
+    struct span signer; /* its company */
+    uint32_t n;
+    struct possession at[MODEL_ENTRIES_MAX];
+};
+
+static struct possessions before, after;
+
+static bool is_foreign(const struct possessions *all, const struct key *key)
+{
+    return !span_eq(all->model->parameters.companies->of_key(key), all->signer);
+}
+
+#define BYTES_OF(value) span_of(&(value), sizeof(value))
+#define ADD(all, kind, name, ...)                                                                  \
+    (*APPEND(*(all)) =                                                                             \
+         (struct possession){kind, name,                                                           \
+                             hash_tagged(kind, (struct span[]){name, __VA_ARGS__},                 \
+                                         1 + N_ELEMENTS(((struct span[]){__VA_ARGS__})))})
+
+/* An issuer shares its lease with a key that it names as the holder. */
+static bool names_a_key(struct span holder)
+{
+    return holder.size == 2 * sizeof(struct key);
+}
+
+/* A lease is no safer than the session that its issuer has chosen. */
+static bool is_protected(const struct possessions *all, const struct model_lease *lease)
+{
+    for (; lease != NULL; lease = model_lease_by_id(all->model, &lease->session)) {
+        if (lease->space != all->space || !is_foreign(all, &lease->issuer) ||
+            names_a_key(lease->holder) || model_is_unsettled(all->model, lease))
+            return false;
+        if (hash_is_zero(&lease->session))
+            return true;
+    }
+    return false;
+}
+
+static void list_leases(struct possessions *all)
+{
+    EACH (lease, all->model->leases)
+        if (is_protected(all, lease))
+            ADD(all, "lease", lease->resource, BYTES_OF(lease->id), BYTES_OF(lease->expires_ms),
+                BYTES_OF(lease->n_renewals), BYTES_OF(lease->payer));
+    EACH (waiter, all->model->waiters)
+        if (waiter->space == all->space && is_foreign(all, &waiter->issuer) &&
+            !names_a_key(waiter->asked.holder))
+            ADD(all, "place", waiter->asked.resource, BYTES_OF(waiter->id),
+                BYTES_OF(waiter->expires_ms));
+}
+
+static void list_keys(struct possessions *all)
+{
+    EACH (capability, all->model->capabilities)
+        if (capability->space == all->space && is_foreign(all, &capability->subject))
+            ADD(all, "capability", capability->id, BYTES_OF(capability->subject),
+                BYTES_OF(capability->state), BYTES_OF(capability->releaser));
+    EACH (name, all->model->names)
+        if (name->space == all->space && is_foreign(all, &name->key))
+            ADD(all, "name", name->name, BYTES_OF(name->key));
+}
+
+static void list_values(struct possessions *all)
+{
+    EACH (object, all->model->objects) {
+        const struct object_fact *fact = &object->fact;
+        const struct span owner = all->model->parameters.companies->of_private_name(fact->name);
+        if (object->space != all->space)
+            continue;
+        if (owner.size > 0 && !span_eq(owner, all->signer))
+            ADD(all, "private value", fact->name, fact->value);
+        if (is_protected(all, model_lease_by_id(all->model, &fact->lease_id)) &&
+            (object->type_prefix.size == 0 || fact->typed.votes_version == 0))
+            ADD(all, "leased value", fact->name, BYTES_OF(fact->revision));
+    }
+}
+
+/* Those who vote under another member's type have accepted that member's rules. */
+static void list_votes(struct possessions *all)
+{
+    EACH (type, all->model->versions) {
+        if (type->space != all->space || !is_foreign(all, &type->registrant) ||
+            definition_is_retired(type->definition) ||
+            type != model_type(all->model, all->space, type->prefix))
+            continue;
+        const struct definition_approvers approvers = definition_approvers(type->definition);
+        ADD(all, "type", type->prefix, BYTES_OF(type->digest));
+        for (uint32_t i = 0; i < approvers.n_keys; i++)
+            if (is_foreign(all, &type->holders[i]) && model_has_vote(all->model, type, i))
+                ADD(all, "vote", type->prefix, BYTES_OF(type->holders[i]),
+                    BYTES_OF(type->consents[i]), BYTES_OF(type->seats[i].since));
+    }
+}
+
+static void list_possessions(const struct attempt *attempt, struct possessions *all)
+{
+    const struct model_companies *companies = attempt->model->parameters.companies;
+
+    all->model = attempt->model;
+    all->space = model_space(attempt->model, span_of_text(companies->space));
+    all->signer = companies->of_key(&attempt->signer);
+    all->n = 0;
+    list_leases(all);
+    list_keys(all);
+    list_values(all);
+    list_votes(all);
+}
+
+static bool contains(const struct possessions *all, const struct possession *wanted)
+{
+    EACH (possession, *all)
+        if (hash_eq(&possession->terms, &wanted->terms))
+            return true;
+    return false;
+}
+
+/* Has the key's own company or T0 done anything with it? */
+static bool is_in_use(const struct model *model, const struct key *key)
+{
+    EACH (capability, model->capabilities)
+        if (key_eq(&capability->subject, key) &&
+            (capability->depth == 0 || model_is_joint(model, capability->space)))
+            return true;
+    return model_has_signed(model, key) || !key_eq(&model_actor(model, key)->origin, key);
+}
+
+static bool is_blocked(const struct attempt *attempt, enum outcome outcome)
+{
+    const struct model *model = attempt->model;
+    const union event_payload *asked = &attempt->payload;
+
+    if (outcome == OUTCOME_KEY_IN_USE && attempt->type == EVENT_KeyRotated &&
+        key_is_zero(&asked->KeyRotated.old_key))
+        return model_may(model, (struct model_need){attempt->signer, .space = before.space}) &&
+               !is_in_use(model, &asked->KeyRotated.new_key);
+    if (attempt->type != EVENT_KeyEnrolled || attempt->space != before.space ||
+        is_foreign(&before, &asked->KeyEnrolled.subject))
+        return false;
+    const struct span id = asked->KeyEnrolled.capability_id;
+    if (outcome == OUTCOME_CAPABILITY_EXISTS && id.data[0] == '@')
+        return is_foreign(&before, &model_capability(model, before.space, id)->granter);
+    return outcome == OUTCOME_KEY_OF_OTHER_MEMBER || outcome == OUTCOME_KEY_NO_CONSENT;
+}
+
+/* A vote leaves the other companies' votes on that request as they are. A decision may end them. */
+void model_expect_votes_kept(struct attempt *attempt, const struct model_version *type,
+                             uint64_t changed)
+{
+    if (attempt->model->parameters.companies == NULL || attempt->space != before.space)
+        return;
+    for (uint32_t i = 0; i < DEFINITION_APPROVERS_MAX; i++)
+        if ((changed >> i & 1) &&
+            is_foreign(&before, &definition_approvers(type->definition).keys[i]))
+            attempt_differ(attempt,
+                           "members interfere: event %u of %.*s changes another's yes or no",
+                           attempt->n_events, SPAN_ARGS(before.signer));
+}
+
+static bool is_of_a_company(const struct attempt *attempt)
+{
+    return attempt->model->parameters.companies != NULL && !model_is_t0(&attempt->signer) &&
+           attempt->type != EVENT_NamespaceRootReplaced;
+}
+
+void model_note_possessions(const struct attempt *attempt)
+{
+    if (is_of_a_company(attempt))
+        list_possessions(attempt, &before);
+}
+
+void model_expect_no_interference(struct attempt *attempt, enum outcome outcome)
+{
+    if (!is_of_a_company(attempt))
+        return;
+    list_possessions(attempt, &after);
+    EACH (lost, before)
+        if (!contains(&after, lost))
+            attempt_differ(attempt, "members interfere: event %u of %.*s changes another's %s %s",
+                           attempt->n_events, SPAN_ARGS(before.signer), lost->kind,
+                           model_shorten(lost->name));
+    /* A new lease may move others' leases to their heirs, with which they are protected again. */
+    EACH (gained, after)
+        if (!span_begins(span_of_text(gained->kind), span_of_text("lease")) &&
+            !contains(&before, gained))
+            attempt_differ(attempt, "members interfere: event %u of %.*s gives another the %s %s",
+                           attempt->n_events, SPAN_ARGS(before.signer), gained->kind,
+                           model_shorten(gained->name));
+    if (is_blocked(attempt, outcome))
+        attempt_differ(attempt, "members interfere: event %u of %.*s is blocked with %s",
+                       attempt->n_events, SPAN_ARGS(before.signer), outcome_name((uint8_t)outcome));
+}
