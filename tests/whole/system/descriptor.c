@@ -55,16 +55,23 @@ void descriptors_inherit(struct process *child)
     }
 }
 
+static void shut(struct descriptor *descriptor)
+{
+    descriptor->is_closed = true;
+    if (descriptor->peer != NULL)
+        descriptor_post(descriptor->peer, true_us, NULL, span_of(NULL, 0));
+    if (descriptor->kind == DESCRIPTOR_LISTENER)
+        for (const struct packet *packet = descriptor->first; packet != NULL; packet = packet->next)
+            shut(packet->tag);
+}
+
 static void close_one(struct process *process, int fd)
 {
     struct descriptor *descriptor = process->descriptors[fd];
 
     process->descriptors[fd] = NULL;
-    if (descriptor == NULL || --descriptor->n_references > 0)
-        return;
-    descriptor->is_closed = true;
-    if (descriptor->peer != NULL)
-        descriptor_post(descriptor->peer, true_us, NULL, span_of(NULL, 0));
+    if (descriptor != NULL && --descriptor->n_references == 0)
+        shut(descriptor);
 }
 
 void descriptors_close_from(struct process *process, int first)
@@ -89,6 +96,15 @@ void descriptor_post(struct descriptor *to, uint64_t arrival_us, void *tag, stru
     *place = packet;
     if (to->waiter != NULL)
         to->waiter->wake_us = least(to->waiter->wake_us, arrival_us + draw(1, 50));
+    descriptor_tell_epoll(to);
+}
+
+void descriptor_tell_epoll(struct descriptor *stream)
+{
+    if (stream->epoll == NULL || stream->has_told_epoll)
+        return;
+    stream->has_told_epoll = true;
+    descriptor_post(stream->epoll, true_us, stream, span_of(NULL, 0));
 }
 
 bool descriptor_is_ready(const struct descriptor *descriptor)
@@ -179,9 +195,32 @@ WRAP(ssize_t, send, int fd, const void *bytes, size_t size, int flags)
     return peer->is_closed ? fail_with(EPIPE) : (ssize_t)size;
 }
 
+/* The empty packet at a stream's end stays. Peeking sees only the first packet. */
+static ssize_t read_stream(struct descriptor *from, uint8_t *ret_bytes, size_t size, int flags)
+{
+    size_t n_read = 0;
+
+    if (!descriptor_is_ready(from))
+        return fail_with(EAGAIN);
+    while (n_read < size && descriptor_is_ready(from) && from->first->size > 0) {
+        const size_t n = least(size - n_read, from->first->size - from->offset);
+        memcpy(ret_bytes + n_read, from->first->bytes + from->offset, n);
+        n_read += n;
+        if ((flags & MSG_PEEK) != 0)
+            break;
+        from->offset = (from->offset + n) % from->first->size;
+        if (from->offset == 0)
+            free(descriptor_take(from));
+    }
+    return (ssize_t)n_read;
+}
+
 WRAP(ssize_t, recv, int fd, void *ret_bytes, size_t size, int flags)
 {
     struct descriptor *from = descriptor_of(fd);
+
+    if (from->kind == DESCRIPTOR_STREAM)
+        return read_stream(from, ret_bytes, size, flags);
     struct packet *packet =
         (flags & MSG_DONTWAIT) != 0 ? descriptor_take(from) : descriptor_await(from);
 

@@ -6,6 +6,8 @@
 #ifndef APM2_WHOLE_DESCRIPTOR_H
 #define APM2_WHOLE_DESCRIPTOR_H
 
+#include <sys/epoll.h>
+
 #include "tests/whole/system/job.h"
 
 struct packet {
@@ -16,7 +18,13 @@ struct packet {
     uint8_t bytes[];
 };
 
-enum descriptor_kind { DESCRIPTOR_FILE, DESCRIPTOR_EVENT, DESCRIPTOR_MESSAGES };
+enum descriptor_kind {
+    DESCRIPTOR_FILE,
+    DESCRIPTOR_EVENT,
+    DESCRIPTOR_MESSAGES,
+    DESCRIPTOR_STREAM,
+    DESCRIPTOR_LISTENER, /* the tag of each packet is a stream that waits to be accepted */
+};
 
 struct descriptor {
     enum descriptor_kind kind;
@@ -27,8 +35,12 @@ struct descriptor {
     struct job *waiter;
     struct descriptor *peer; /* gets an empty packet when this one is closed; or NULL */
 
+    struct descriptor *epoll; /* that watches this stream; or NULL */
+    struct epoll_event interest;
+    bool has_told_epoll;
+
     struct inode *inode;
-    size_t offset;
+    size_t offset; /* in the file, or in a stream's first packet */
 };
 
 struct descriptor *descriptor_new(enum descriptor_kind kind);
@@ -41,6 +53,8 @@ void descriptors_inherit(struct process *child);
 void descriptors_close_from(struct process *process, int first);
 
 void descriptor_post(struct descriptor *to, uint64_t arrival_us, void *tag, struct span bytes);
+/* Makes the epoll that watches this stream look at it. */
+void descriptor_tell_epoll(struct descriptor *stream);
 bool descriptor_is_ready(const struct descriptor *descriptor);
 /* The caller frees the packet. The first function returns NULL where the second one waits. */
 struct packet *descriptor_take(struct descriptor *descriptor);

@@ -33,6 +33,11 @@ WRAP(int, pthread_clockjoin_np, const struct job *thread, void **ret_result, clo
     return thread->is_over ? 0 : ETIMEDOUT;
 }
 
+WRAP(int, pthread_tryjoin_np, const struct job *thread, void **ret_result)
+{
+    return thread->is_over ? 0 : EBUSY;
+}
+
 WRAP(int, pthread_detach, const struct job *thread)
 {
     return 0;
