@@ -24,7 +24,7 @@ static const char usage[] =
     "  --messages      also prints every message\n"
     "  --counts        prints how often each fault, result and log event occurred\n"
     "  --only A,B      uses just these workloads, faults, changes and features\n"
-    "  --with A        gives every seed this feature, such as observations\n"
+    "  --with A        gives every seed this feature, such as observations or gateways\n"
     "  --record FILE   appends the SQL statements of some nodes, for `contract`\n";
 
 struct options {

@@ -223,6 +223,18 @@ void check_record(uint32_t space, uint64_t seq, const char *json)
     json_decref(told);
 }
 
+static bool is_same_party(const struct model_change *grant, const struct apm2_item *item)
+{
+    json_t *told = json_loads(item->json, 0, NULL);
+    const struct phrase issuer = hex_of(&grant->lease.issuer, sizeof(struct key));
+    const bool is_same =
+        strcmp(text_at(told, "issuer"), grant->names_party ? issuer.text : "") == 0 &&
+        span_eq(span_of_text(text_at(told, "member")), grant->member);
+
+    json_decref(told);
+    return is_same;
+}
+
 bool is_same_change(const struct past_change *change, const struct apm2_item *item)
 {
     static const enum apm2_item_kind kinds[] = {
@@ -234,7 +246,7 @@ bool is_same_change(const struct past_change *change, const struct apm2_item *it
     if (item->kind != kinds[due->kind] || strcmp(change->name, item->resource) != 0)
         return false;
     if (due->kind == LEASE_IS_GRANTED)
-        return item->token == due->lease.token &&
+        return item->token == due->lease.token && is_same_party(due, item) &&
                span_eq(span_of_text(item->holder), due->lease.holder);
     if (due->kind != OBJECT_IS_PUT)
         return item->revision == due->object.revision;

@@ -52,7 +52,7 @@ static json_t *list_anchored(const struct tables *tables, bool is_sealed)
         MUST(wire_decode_as(WIRE_state_entry, e[E_BYTES], &entry) == WIRE_OK);
         entry_key_value(&key, &entry);
         if (!span_eq(entry_key_span(&key), e[E_KEY]) ||
-            !span_eq(entry.space, TEXT_CELL(NAMESPACE_KERNEL)))
+            !span_eq(entry.space, span_of_text(run.observing.space)))
             continue;
         json_t *json = entry_json(&entry);
         if (is_sealed && entry.op == OBS_ADD && entry.actor.size > 0)
@@ -135,7 +135,8 @@ static json_t *query(const struct site *site, const char *op)
 {
     return site_ask_anti_entropy(
         site, "observations",
-        phrase("{'op':'%s','namespace':'kernel','prefix':'" SHARED_PREFIX "'}", op).text);
+        phrase("{'op':'%s','namespace':'%s','prefix':'" SHARED_PREFIX "'}", op, run.observing.space)
+            .text);
 }
 
 static void judge_live(struct auditor *auditor, const json_t *status, const json_t *list)
@@ -257,7 +258,11 @@ static struct phrase find_laggard(bool needs_anchor)
     for (uint32_t i = 0; i < run.n_sites && needs_anchor; i++)
         if (is_trusted(&run.sites[i]) && has_waiting_items(auditors[i].view.tables))
             return phrase("the author of an anchored item is never confirmed");
-    return (struct phrase){""};
+    if (past_feeds.anchors[past_feeds.n_anchors].is_joint != run.observing.is_joint)
+        return phrase("no anchor follows the last hand-over");
+    const char *unendorsed = find_unendorsed();
+    return unendorsed != NULL ? phrase("a report about %s is never endorsed", unendorsed)
+                              : (struct phrase){""};
 }
 
 static const struct site *draw_trusted(void)

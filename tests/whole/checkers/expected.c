@@ -34,8 +34,8 @@ static json_t *hex(const void *id)
 
 static json_t *value_of(const struct row_field *field, struct row_value value)
 {
-    if (field->kind == ROW_TEXT || field->kind == ROW_HEX)
-        return field->kind == ROW_TEXT ? text(value.bytes) : hex(value.bytes.data);
+    if (field->kind == ROW_TEXT || field->kind == ROW_HEX || field->kind == ROW_NOTE)
+        return field->kind != ROW_HEX ? text(value.bytes) : hex(value.bytes.data);
     return field->kind == ROW_CHOICE ? json_string(field->choices[value.number])
                                      : number(value.number);
 }

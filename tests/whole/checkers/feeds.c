@@ -34,6 +34,14 @@ const struct past_id *past_id_of(const char *id)
     return json_object_get(places, id) != NULL ? &past_feeds.ids.at[number_at(places, id)] : NULL;
 }
 
+const struct expiring_key *past_expiring(const struct key *key)
+{
+    EACH (expiring, past_feeds.expiring)
+        if (key_eq(&expiring->key, key))
+            return expiring;
+    return NULL;
+}
+
 uint32_t past_anchor_of(uint64_t number)
 {
     for (uint32_t i = 0; i <= past_feeds.n_anchors; i++)
@@ -44,7 +52,7 @@ uint32_t past_anchor_of(uint64_t number)
 
 /* ---- records ---- */
 
-static void add_item(const struct past_chunk *chunk, struct obs_item item)
+static void add_item(const struct past_chunk *chunk, struct obs_item item, bool is_beside_once)
 {
     const char *id = (const char *)model_copy(item.name.id).data;
 
@@ -60,8 +68,9 @@ static void add_item(const struct past_chunk *chunk, struct obs_item item)
     }
     item.place = most(item.place, item.stamp);
     item.carrier = (uint32_t)(chunk->author - run.sites);
+    item.is_below_node = has_prefix(id, phrase("node/%s/", chunk->author->host->name).text);
     struct past_id *past = &past_feeds.ids.at[number_at(places, id)];
-    *PUSH(past->items) = (struct past_item){item, chunk};
+    *PUSH(past->items) = (struct past_item){item, chunk, is_beside_once};
 }
 
 static const struct model_actor *known_key(const struct key *key)
@@ -96,8 +105,18 @@ static void add_claim(const struct past_chunk *chunk, struct span space,
           claim->accounts.size / sizeof(uint64_t), hex_of(&claim->key, 4).text);
 }
 
+static struct hash hash_content(struct wire_signed_report report)
+{
+    static uint8_t bytes[SIGNED_REPORT_BYTES_MAX];
+
+    report.actor = (struct key){{0}};
+    return report_id(
+        span_of(bytes, wire_encode(WIRE_signed_report, &report, bytes, sizeof(bytes))));
+}
+
 /* A report without a claim says that its key is its own origin. */
-static void add_report(const struct past_chunk *chunk, struct span bytes, bool has_claim)
+static void add_report(const struct past_chunk *chunk, struct span bytes,
+                       const struct wire_author_claim *claim)
 {
     const struct hash id = report_id(bytes);
     struct wire_signed_report report;
@@ -105,9 +124,15 @@ static void add_report(const struct past_chunk *chunk, struct span bytes, bool h
     size_t cursor = 0;
 
     MUST(wire_decode_as(WIRE_signed_report, bytes, &report) == WIRE_OK);
-    if (!has_claim && !key_is_zero(&report.actor))
-        add_claim(chunk, report.space,
-                  &(struct wire_author_claim){.key = report.actor, .origin = report.actor});
+    const struct wire_author_claim implied = {.key = report.actor, .origin = report.actor};
+    if (claim == NULL && !key_is_zero(&report.actor))
+        add_claim(chunk, report.space, &implied);
+    claim = claim != NULL ? claim : &implied;
+    if (report.writer == FORGED_WRITER && !chunk->author->is_faulty)
+        violation("rights", "an honest node carries a report of %s, which has no right",
+                  hex_of(&report.actor, 4).text);
+    const struct hash content = hash_content(report), accounts = hash_bytes(claim->accounts);
+    const bool has_once = memmem(bytes.data, bytes.size, "once:", strlen("once:")) != NULL;
     for (uint32_t i = 0; report_next(&report, &cursor, &item); i++) {
         struct obs_item copy = {.op = (enum obs_op)item.op,
                                 .name = {report.space, item.id, item.kind},
@@ -119,10 +144,13 @@ static void add_report(const struct past_chunk *chunk, struct span bytes, bool h
                                 .instance = report.instance,
                                 .has_request_id = report.writer % 2 == 0,
                                 .request_id = report.writer,
-                                .index = i};
+                                .index = i,
+                                .claimed = claim->origin,
+                                .accounts = accounts,
+                                .content = content};
         copy.source.b[0] ^= (uint8_t)(i >> 8);
         copy.source.b[1] ^= (uint8_t)i;
-        add_item(chunk, copy);
+        add_item(chunk, copy, has_once);
     }
 }
 
@@ -134,19 +162,21 @@ static void add_record(const struct past_chunk *chunk, struct span bytes)
     struct wire_feed_record record;
 
     MUST(wire_decode_as(WIRE_feed_record, bytes, &record) == WIRE_OK);
-    if (!span_eq(record.space, span_of_text(NAMESPACE_KERNEL)))
+    if (!span_eq(record.space, span_of_text(run.observing.space)))
         return;
     if (!feed_is_report(record.kind)) {
-        add_item(chunk, (struct obs_item){.name = {record.space, record.key, record.kind},
-                                          .value = record.payload,
-                                          .is_record = true,
-                                          .stamp = record.hlc,
-                                          .place = record.place,
-                                          .source = merkle_leaf(bytes)});
+        add_item(chunk,
+                 (struct obs_item){.name = {record.space, record.key, record.kind},
+                                   .value = record.payload,
+                                   .is_record = true,
+                                   .stamp = record.hlc,
+                                   .place = record.place,
+                                   .source = merkle_leaf(bytes)},
+                 false);
         return;
     }
     if (wire_decode_as(WIRE_carried_report, record.payload, &carried) == WIRE_OK) {
-        add_report(chunk, carried.report, false);
+        add_report(chunk, carried.report, NULL);
         return;
     }
     MUST(wire_decode_as(WIRE_attested_report, record.payload, &attested) == WIRE_OK);
@@ -157,7 +187,7 @@ static void add_record(const struct past_chunk *chunk, struct span bytes)
             check_claim(&claim, attested.report.size > 0);
     }
     if (attested.report.size > 0)
-        add_report(chunk, attested.report, true);
+        add_report(chunk, attested.report, &claim);
 }
 
 /* `before` is the feed's previous head, or a row of NULLs. */
@@ -231,6 +261,14 @@ static uint64_t sites_of(struct span marks)
     return sites;
 }
 
+static bool names_observed_space(struct span marks)
+{
+    for (size_t i = 0; i < marks.size / sizeof(uint64_t); i++)
+        if (mark_at(marks, i) == mark_of(span_of_text(run.observing.space)))
+            return true;
+    return false;
+}
+
 static void add_anchor(const struct payload_ObservationsAnchored *event, uint64_t rules)
 {
     const struct past_anchor *last = &past_feeds.anchors[past_feeds.n_anchors++];
@@ -260,7 +298,8 @@ static void add_anchor(const struct payload_ObservationsAnchored *event, uint64_
         cut.horizon_ms,
         event->unanimous == 0 && cut.horizon_ms != last->horizon_ms ? cut.horizon_ms
                                                                     : last->node_horizon_ms,
-        is_sealed};
+        is_sealed,
+        is_sealed && names_observed_space(sealed.joint)};
     trace("  anchor %" PRIu64 " has %u feeds and the horizon %" PRIu64, event->number, cut.feeds.n,
           cut.horizon_ms);
     trace_count("anchor", is_sealed ? "under rules 5" : "under rules 4");
@@ -277,6 +316,12 @@ void note_ledger(const struct model *model, const struct bundle_view *bundles, u
     EACH (actor, model->actors)
         if (known_key(&actor->key) == NULL)
             *PUSH(known_keys) = *actor;
+    EACH (capability, model->capabilities)
+        if (run.observing.has_hand_overs && capability->expires_ms != 0 &&
+            past_expiring(&capability->subject) == NULL &&
+            capability->space == model_space(model, span_of_text(run.observing.space)))
+            *PUSH(past_feeds.expiring) =
+                (struct expiring_key){capability->subject, capability->expires_ms};
     EACH (record, model->records) {
         if (event_type_of(record->type) != EVENT_ObservationsAnchored ||
             record->outcome != OUTCOME_APPLIED)

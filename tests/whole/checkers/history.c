@@ -10,6 +10,8 @@
 #include "tests/whole/checkers/history.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
+#include "tests/oracle/draw/draw.h"
+#include "tests/whole/workloads/lab.h"
 
 #define FORBIDDEN (-1)
 
@@ -20,11 +22,14 @@ static struct replica_block running[HOSTS_MAX];
 
 void history_begin(void)
 {
+    static const struct model_companies companies = {JOINT_NAME, company_of_key,
+                                                     company_of_private_name};
     static struct hash schemas[EVENT_NONE + 1];
     const struct genesis *genesis = run.genesis;
     const struct genesis_parameters *given = &genesis->parameters;
     struct model_root *roots = mem_new(genesis->n_actors, sizeof(*roots));
     const struct model_parameters parameters = {
+        .companies = run.joint_space != KERNEL ? &companies : NULL,
         .rules_version = run.rules,
         .reads_open = given->reads_open,
         .time_ahead_max_ms = given->time_ahead_max_ms,

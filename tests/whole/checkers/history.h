@@ -16,7 +16,7 @@
 #define PLAIN_PREFIX "o/"
 
 /* Namespaces have the model's numbers. LAB is for random events, in runs that have them. */
-enum { KERNEL, LAB, SPACES_MAX = 3 };
+enum { KERNEL, LAB, SPACES_MAX = 4 };
 
 struct past_block {
     struct hash id, root;

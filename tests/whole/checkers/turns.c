@@ -1,5 +1,6 @@
 /*
- * Checks the bound of docs/guarantees.md on how long a leader passes over a key's oldest bundle.
+ * Checks the bound of docs/reference/worst-cases.md on how long a leader passes over a key's oldest
+ * bundle.
  *
  * It follows what enters each node's mempool, and counts the blocks that the node builds while a
  * bundle is the oldest of its key. The model says to which tenant a key belongs.

@@ -71,8 +71,12 @@ static struct scene *set_scene(const struct state_view *view)
     scene.n_stages = view->anchor + (view->site != NULL);
     for (uint32_t i = 0; i < scene.n_stages; i++) {
         const struct past_anchor *before = &past_feeds.anchors[i], *own = before + 1;
-        scene.stages[i] = (struct obs_stage){own->validators, own->time_ms, before->horizon_ms,
-                                             before->node_horizon_ms, .is_live = i == view->anchor};
+        scene.stages[i] = (struct obs_stage){own->validators,
+                                             own->time_ms,
+                                             before->horizon_ms,
+                                             before->node_horizon_ms,
+                                             .is_live = i == view->anchor,
+                                             .is_joint = before->is_joint};
     }
     if (view->site != NULL) {
         struct obs_stage *live = &scene.stages[view->anchor];
@@ -211,7 +215,7 @@ static bool has_added_all(const struct obs_value *value, const char *author)
 static const char *compare_kind(const struct scene *scene, const char *id, const char *kind,
                                 const json_t *shown)
 {
-    const struct obs_name name = {span_of_text(NAMESPACE_KERNEL), span_of_text(id),
+    const struct obs_name name = {span_of_text(run.observing.space), span_of_text(id),
                                   span_of_text(kind)};
     struct obs_value value = obs_model_value(&scene->model, scene->stages, scene->n_stages, name);
     json_t *due = value.exists ? facts_of_model(&value, scene->view->site != NULL) : json_object();
@@ -323,13 +327,56 @@ static bool came_late(uint32_t anchor, const struct past_id *past, const struct 
     return true;
 }
 
+/* An anchor has this copy of a signed item in a joint namespace, and too few nodes have another. */
+static bool lacks_witnesses(const struct past_id *past, const struct past_item *item)
+{
+    const uint32_t anchor = item->chunk->anchor;
+    uint64_t carriers = 0;
+
+    if (anchor == OBS_UNANCHORED || !past_feeds.anchors[anchor - 1].is_joint ||
+        key_is_zero(&item->is.key))
+        return false;
+    EACH (copy, past->items)
+        if (hash_eq(&copy->is.source, &item->is.source))
+            carriers |= UINT64_C(1) << copy->is.carrier;
+    return (uint32_t)__builtin_popcountll(carriers) <= (run.genesis->n_validators - 1) / 3;
+}
+
+static bool deserves_endorsement(const struct past_item *copy)
+{
+    return run.observing.quota == 0 && run.observing.horizon_s > 3600 && !copy->is_beside_once &&
+           copy->is.request_id != FORGED_WRITER && past_expiring(&copy->is.key) == NULL &&
+           model_actor(history_model(), &copy->is.key) != NULL;
+}
+
+const char *find_unendorsed(void)
+{
+    EACH (past, past_feeds.ids)
+        EACH (copy, past->items)
+            if (has_prefix(past->id, SHARED_PREFIX) && lacks_witnesses(past, copy) &&
+                deserves_endorsement(copy))
+                return past->id;
+    return NULL;
+}
+
+static bool is_overdue(uint32_t anchor, const struct past_id *past, const struct past_item *copy)
+{
+    const bool is_it = copy->chunk->anchor <= anchor && lacks_witnesses(past, copy) &&
+                       time_of(&copy->is) + 10000 <= past_feeds.anchors[anchor].time_ms;
+
+    if (is_it)
+        trace_count("late write",
+                    copy->is.request_id == FORGED_WRITER ? "forged" : "never endorsed");
+    return is_it;
+}
+
 /* Repeats of a request may share one line. */
 void check_late(uint32_t anchor, const json_t *late)
 {
     EACH (past, past_feeds.ids) {
         EACH (copy, past->items) {
             if (!has_prefix(past->id, SHARED_PREFIX) || copy->is.has_request_id ||
-                !came_late(anchor, past, &copy->is))
+                !(came_late(anchor, past, &copy->is) || is_overdue(anchor, past, copy)))
                 continue;
             size_t i = 0;
             while (i < json_array_size(late) && !is_shown_by(&copy->is, json_array_get(late, i)))

@@ -27,7 +27,10 @@ void check_proven(uint64_t anchor_number, const char *id, const char *kind, cons
 /* Somebody has written to this value at the time that it shows. */
 void check_written(const json_t *value);
 /* `late` is a node's whole list of the shared ids. It has each write that reached the anchors
- * behind the horizon. */
+ * behind the horizon, or is overdue for lack of witnesses. */
 void check_late(uint32_t anchor, const json_t *late);
+
+/* An id with an anchored report that nodes have no reason to leave without witnesses, or NULL. */
+const char *find_unendorsed(void);
 
 #endif

@@ -18,12 +18,14 @@ enum lie {
     WITHHELD_FEEDS,
     FALSE_ANCHORS,
     FALSE_ENTRIES,
+    FORGED_WRITES, /* this and the next only in runs with a joint namespace */
+    KEYLESS_WRITES,
     LIES
 };
 
 static const char *const names[LIES] = {"false claims",  "missing claims", "replayed reports",
                                         "lone removals", "withheld feeds", "false anchors",
-                                        "false entries"};
+                                        "false entries", "forged writes",  "keyless writes"};
 
 static const struct key thief = {{0xba, 0xd0}};
 /* Relayed reports of all nodes, which a liar could take from their feeds. */
@@ -93,6 +95,8 @@ struct span false_reports_local(struct span frame)
         (message.id == WIRE_claimed_relay ||
          (message.id == WIRE_observe_relay && message.observe_relay.report.size > 0)))
         seen[n_seen++ % SEEN_MAX] = model_copy(frame);
+    if (message.id == WIRE_joint_news && tells(site, KEYLESS_WRITES)) /* so it refuses none */
+        return encoded(WIRE_joint_news, &(struct wire_joint_news){.joint.size = 0});
     if (message.id != WIRE_claim_answer || !tells(site, FALSE_CLAIMS) || run.phase != PHASE_TROUBLE)
         return falsify_relay(site, frame);
     message.claim_answer.claim = falsify_claim(message.claim_answer.claim);
@@ -101,23 +105,44 @@ struct span false_reports_local(struct span frame)
 
 /* ---- reports that no client has sent to this node ---- */
 
-static struct span forge_removal(void)
+static struct span forge(struct wire_reported forged, struct key signer, uint64_t stamp_ms)
 {
-    const struct phrase id = draw_shared_id();
-    const struct span item = encoded(
-        WIRE_reported, &(struct wire_reported){.op = REPORT_REMOVE, .id = span_of_text(id.text)});
-    struct wire_signed_report report = {.space = span_of_text(NAMESPACE_KERNEL),
-                                        .actor = thief,
-                                        .writer = 1,
-                                        .stamp = (true_wall_ms() + draw(0, 9000)) << 16,
+    const struct span item = encoded(WIRE_reported, &forged);
+    struct wire_signed_report report = {.space = span_of_text(run.observing.space),
+                                        .actor = signer,
+                                        .writer = FORGED_WRITER,
+                                        .stamp = stamp_ms << 16,
                                         .items = {.n = 1, .items = &item}};
     const struct hash digest = report_id(encoded(WIRE_signed_report, &report));
     uint8_t statement[REPORT_STATEMENT_BYTES];
 
     report_statement(&run.genesis->chain, &digest, statement);
-    report.signature = fake_sign(&thief, span_of(statement, sizeof(statement)));
+    report.signature = fake_sign(&signer, span_of(statement, sizeof(statement)));
     return encoded(WIRE_observe_relay,
                    &(struct wire_observe_relay){.report = encoded(WIRE_signed_report, &report)});
+}
+
+static struct span forge_removal(void)
+{
+    const struct phrase id = draw_shared_id();
+
+    return forge((struct wire_reported){.op = REPORT_REMOVE, .id = span_of_text(id.text)}, thief,
+                 true_wall_ms() + draw(0, 9000));
+}
+
+/* If a key's right has ended, the liar may use that key, with a stamp from before the end. */
+static struct span forge_write(void)
+{
+    static const char *const kinds[] = {"Last", "set:s", "once:o", "counter:total"};
+    const struct phrase id = draw_shared_id();
+    const struct wire_reported item = {.kind = span_of_text(DRAW_FROM(kinds)),
+                                       .id = span_of_text(id.text),
+                                       .value = span_of("\x66", 1)};
+
+    EACH (expiring, past_feeds.expiring)
+        if (expiring->end_ms + 2000 < true_wall_ms() && one_in(2))
+            return forge(item, expiring->key, expiring->end_ms - draw(1, 3000));
+    return forge(item, thief, true_wall_ms() - 3000 + draw(0, 9000));
 }
 
 static void *inject_reports(void *argument)
@@ -127,6 +152,8 @@ static void *inject_reports(void *argument)
     for (; run.phase == PHASE_TROUBLE; job_sleep(draw(0, 6000) * MS)) {
         if (tells(site, LONE_REMOVALS))
             (void)site_send_anti_entropy(site, forge_removal(), WIRE_observe_answer);
+        if (tells(site, FORGED_WRITES))
+            (void)site_send_anti_entropy(site, forge_write(), WIRE_observe_answer);
         for (uint32_t n = 0; n < 4 && tells(site, REPLAYED_REPORTS) && n_seen > 0; n++)
             (void)site_send_anti_entropy(site,
                                          falsify_relay(site, seen[draw(0, n_seen - 1) % SEEN_MAX]),
@@ -143,7 +170,7 @@ void false_reports_draw(struct site *site)
         (void)job_start(this_job->process, inject_reports, site);
     has_job[site - run.sites] = true;
     site->lies_about_reports = 0;
-    for (enum lie lie = 0; lie < LIES; lie++) {
+    for (enum lie lie = 0; lie < (run.observing.has_hand_overs ? LIES : FORGED_WRITES); lie++) {
         if (!run_has(names[lie], 2))
             continue;
         site->lies_about_reports |= 1u << lie;

@@ -1,6 +1,7 @@
 #include <signal.h>
 
 #include "tests/whole/database/server.h"
+#include "tests/whole/etcd/gateways.h"
 #include "tests/whole/faults/faults.h"
 #include "tests/whole/faults/liars.h"
 #include "tests/whole/run/run.h"
@@ -10,7 +11,7 @@
 
 struct strike {
     struct host *host;
-    struct site *site; /* NULL for a client's host */
+    struct site *site; /* NULL for the host of a client or a gateway */
     uint64_t until_us;
 };
 
@@ -240,6 +241,61 @@ static void reset_connections(const struct strike *strike)
     net_reset(strike->host);
 }
 
+/* ---- gateways ---- */
+
+static void signal_gateway(const struct strike *strike, int number)
+{
+    struct gateway *gateway = gateway_of(strike->host);
+
+    if (number != SIGHUP && one_in(3))
+        gateway->down_until_us = strike->until_us;
+    if (gateway->process != NULL)
+        process_signal(gateway->process, number);
+}
+
+static void kill_gateway(const struct strike *strike)
+{
+    signal_gateway(strike, SIGKILL);
+}
+
+static void stop_gateway(const struct strike *strike)
+{
+    signal_gateway(strike, SIGTERM);
+}
+
+static void resize_mirrors(const struct strike *strike)
+{
+    gateway_draw_settings(gateway_of(strike->host));
+    signal_gateway(strike, SIGHUP);
+}
+
+/* For long enough that a gateway notices, either it is cut off or the quorum is lost. */
+static void begin_outage(const struct strike *strike)
+{
+    const uint64_t until_us = least(true_us + draw(5, 25) * SECOND, run.trouble_until_us);
+    const uint32_t n_killed = one_in(2) ? draw(run.n_sites / 2, run.n_sites) : 0;
+
+    trace("the outage takes %u nodes, until %.3f", n_killed, (double)until_us / 1e6);
+    if (n_killed == 0)
+        isolate(&(struct strike){strike->host, NULL, until_us});
+    for (struct site *site = run.sites; site < run.sites + n_killed; site++)
+        kill_node(&(struct strike){site->host, site, until_us});
+}
+
+/* Clients and faults rest for minutes, so that a gateway which starts afterwards finds changes from
+ * both sides of its recent past. */
+static void let_minutes_pass(void)
+{
+    const uint64_t pause_us = draw(240, 400) * SECOND;
+
+    trace("FAULT a long pause of %" PRIu64 " s", pause_us / SECOND);
+    trace_count("fault", "long pause");
+    run.idle_until_us = true_us + pause_us;
+    run.trouble_until_us += pause_us + 8 * SECOND;
+    job_sleep(pause_us + 4 * SECOND);
+    kill_gateway(&(struct strike){.host = DRAW_FROM(gateways).host});
+}
+
 /* ---- the mix ---- */
 
 static void pause_clients(const struct strike *strike)
@@ -254,7 +310,7 @@ static void prune_now(const struct strike *strike)
 
 static const struct fault {
     const char *name;
-    enum victim { ANY_HOST, ANY_SITE, FAULTY_SITE, FRAGILE_SITE } victim;
+    enum victim { ANY_HOST, ANY_SITE, FAULTY_SITE, FRAGILE_SITE, ANY_GATEWAY } victim;
     void (*strike)(const struct strike *strike);
 } faults[] = {
     {"kill", ANY_SITE, kill_node},
@@ -289,8 +345,17 @@ static const struct fault {
     {"prune now", ANY_SITE, prune_now},
 };
 
+static const struct fault gateway_faults[] = {
+    {"kill a gateway", ANY_GATEWAY, kill_gateway},
+    {"stop a gateway", ANY_GATEWAY, stop_gateway},
+    {"resize mirrors", ANY_GATEWAY, resize_mirrors},
+    {"outage", ANY_GATEWAY, begin_outage},
+};
+
 static struct host *draw_victim(enum victim victim)
 {
+    if (victim == ANY_GATEWAY || (victim == ANY_HOST && run.has_gateways && one_in(2)))
+        return DRAW_FROM(gateways).host;
     struct site *site = victim == FRAGILE_SITE ? run.fragile : site_draw();
 
     while (victim == FAULTY_SITE && !site->is_faulty)
@@ -332,14 +397,19 @@ static void *kill_for_good(void *argument)
 
 void faults_run(void)
 {
-    const struct fault *chosen[N_ELEMENTS(faults)];
-    const uint32_t rarity = draw_scale(2, 12);
+    const struct fault *chosen[N_ELEMENTS(faults) + N_ELEMENTS(gateway_faults)];
+    const uint32_t rarity = draw_scale(2, 12) * (run.has_gateways ? 3 : 1);
     const uint32_t pause_max_ms = draw_scale(2000, 12000);
+    bool awaits_long_pause = run.has_gateways && run_has("long pause", 16);
     uint32_t n = 0;
 
     for (size_t i = 0; i < N_ELEMENTS(faults); i++)
-        if (run_has(faults[i].name, rarity))
+        if (run_has(faults[i].name, rarity) && !run.keeps_quorum)
             chosen[n++] = &faults[i];
+    for (size_t i = 0; run.has_gateways && i < N_ELEMENTS(gateway_faults); i++)
+        if (run_has(gateway_faults[i].name, 2) &&
+            !(run.keeps_quorum && gateway_faults[i].strike == begin_outage))
+            chosen[n++] = &gateway_faults[i];
     for (uint32_t i = 0; i < run.n_sites; i++)
         if (run.sites[i].is_faulty && run.has_lasting_faults && !run.has_liars)
             (void)job_start(this_job->process, kill_for_good, &run.sites[i]);
@@ -349,6 +419,10 @@ void faults_run(void)
         job_wait(NULL, least(true_us + draw(0, pause_max_ms) * MS, run.trouble_until_us));
         if (n > 0 && true_us < run.trouble_until_us)
             strike_with(chosen[draw(0, n - 1)]);
+        if (awaits_long_pause && true_us > run.trouble_until_us / 2) {
+            awaits_long_pause = false;
+            let_minutes_pass();
+        }
     }
     for (uint32_t i = 0; i < run.n_sites; i++)
         heal(&run.sites[i]);

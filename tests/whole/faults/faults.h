@@ -11,4 +11,7 @@ void faults_cut_all_power(void);
 /* A job that makes some approved changes, one after the other, and ends after the last. */
 void *governance_main(void *unused);
 
+/* Makes the namespace of the observations joint, or gives the admin its root there back. */
+void governance_hand_over(bool to_t0);
+
 #endif

@@ -4,6 +4,7 @@
 #include "common/platform/governance/proposal.h"
 #include "common/platform/keys/keygen.h"
 #include "common/platform/json/json_field.h"
+#include "common/pure/event/joint.h"
 #include "common/pure/governance/rules.h"
 #include "services/libapm2/cluster/cluster.h"
 #include "tests/whole/checkers/history.h"
@@ -78,12 +79,30 @@ static void enact(enum event_type type, const char *space, const char *fields)
 
 /* ---- parameters and namespaces ---- */
 
-static void assign(const char *name, uint64_t value)
+static void assign_text(const char *name, const char *value)
 {
     enact(EVENT_ParameterChanged, NAMESPACE_KERNEL,
-          phrase("'assignment':'%s=%" PRIu64 "','number':%" PRIu64, name, value,
+          phrase("'assignment':'%s=%s','number':%" PRIu64, name, value,
                  history.n_applied[EVENT_ParameterChanged] + 1)
               .text);
+}
+
+static void assign(const char *name, uint64_t value)
+{
+    assign_text(name, phrase("%" PRIu64, value).text);
+}
+
+/* As an operator does for an import from etcd. */
+static void raise_room_and_revisions(void)
+{
+    job_sleep(draw(0, (uint32_t)run.trouble_until_us / 2));
+    trace("CHANGE raised revisions");
+    trace_count("change", "raised revisions");
+    admin.session = worker_open_session(KEY_PATH);
+    if (one_in(4))
+        assign_text("room", "128MiB");
+    assign("revisions", draw_scale(1, 100000));
+    apm2_session_close(&admin.session);
 }
 
 static void raise_rules(void)
@@ -99,7 +118,7 @@ static void raise_rules(void)
 static void change_parameter(void)
 {
     if (run.rules >= RULES_LIMITS && one_in(2))
-        assign("leases_max", 2 * run.genesis->parameters.leases_max);
+        assign("leases_max", 2 * history_model()->parameters.limits[LIMIT_leases_max]);
     else
         assign("reads_open", !run.genesis->parameters.reads_open);
 }
@@ -116,6 +135,49 @@ static void create_namespace(void)
                   "'name':'team','capability_id':'root','number':1,'release_leases':1,'owner':'%s'",
                   hex_of(&run.users[0].key, sizeof(struct key)).text)
                   .text);
+}
+
+/* ---- the namespace of the observations ---- */
+
+static const struct model_capability *observed_capability(const char *kind, const struct user *user)
+{
+    const uint32_t space = model_space(history_model(), span_of_text(run.observing.space));
+
+    return model_capability(history_model(), space,
+                            span_of_text(phrase("%s/%s", kind, user->host->name).text));
+}
+
+/* A user keeps a right that it never uses, which lets it read. */
+static void replace_observed_root(const struct user *user, const struct key *owner)
+{
+    const char *space = run.observing.space, *name = user->host->name;
+    const struct phrase grant =
+        phrase("{'type':'CapabilityGranted','namespace':'%s','payload':{'capability_id':'read/"
+               "%s','subject':'%s','rights':['work/open']}}",
+               space, name, hex_of(&user->key, sizeof(user->key)).text);
+
+    while (observed_capability("read", user) == NULL)
+        if (!apm2_session_apply(admin.session, grant.text, 10000, &admin.detail))
+            job_sleep(SECOND);
+    const struct model_capability *root = observed_capability("root", user);
+    if (!key_eq(&root->subject, owner))
+        enact(EVENT_NamespaceRootReplaced, space,
+              phrase("'name':'%s','capability_id':'root/%s','number':%" PRIu64
+                     ",'keep_delegations':1,'owner':'%s'",
+                     space, name, history_model()->spaces.at[root->space].n_root_changes + 1,
+                     hex_of(owner, sizeof(*owner)).text)
+                  .text);
+}
+
+void governance_hand_over(bool to_t0)
+{
+    trace_count("change", to_t0 ? "hand observations over" : "hand observations back");
+    admin.session = worker_open_session(KEY_PATH);
+    for (uint32_t i = 0; i < run.n_users; i++)
+        replace_observed_root(&run.users[i], &joint_root_key);
+    replace_observed_root(&run.admin, to_t0 ? &joint_root_key : &run.admin.key);
+    run.observing.is_joint = to_t0;
+    apm2_session_close(&admin.session);
 }
 
 /* ---- validators ---- */
@@ -281,6 +343,12 @@ void *governance_main(void *unused)
 {
     const size_t first = draw(0, N_ELEMENTS(changes) - 1);
 
+    if (run.raises_revisions)
+        raise_room_and_revisions();
+    if (run.observing.has_hand_overs) {
+        job_sleep(draw(1, 3) * SECOND);
+        governance_hand_over(true);
+    }
     for (size_t n = 0; n < N_ELEMENTS(changes); n++) {
         const size_t i = (first + n) % N_ELEMENTS(changes);
         if (!run_has(changes[i].name, changes[i].one_in) ||
@@ -295,6 +363,10 @@ void *governance_main(void *unused)
         admin.session = worker_open_session(KEY_PATH);
         changes[i].make();
         apm2_session_close(&admin.session);
+    }
+    while (run.observing.has_hand_overs && run.phase == PHASE_TROUBLE && one_in(2)) {
+        job_sleep(draw(0, 12) * SECOND);
+        governance_hand_over(!run.observing.is_joint);
     }
     return NULL;
 }

@@ -2,10 +2,12 @@
 #include "common/platform/keys/kernel_schema.h"
 #include "common/platform/keys/keygen.h"
 #include "common/pure/governance/rules.h"
+#include "tests/whole/etcd/gateways.h"
 #include "tests/whole/net/net.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/disk.h"
 #include "tests/whole/workloads/lab.h"
+#include "common/pure/event/joint.h"
 
 /* The multiples of this number have observations. */
 #define OBSERVING_SEEDS 8u
@@ -37,6 +39,27 @@ static void add_lab(struct genesis *plan)
                                             .rights = {{"work", "open"}},
                                             .n_rights = 1};
         (void)snprintf(actor->capability, sizeof(actor->capability), "root/%u", i);
+    }
+}
+
+static void add_joint_namespace(struct genesis *plan)
+{
+    plan->actors[plan->n_actors++] = (struct genesis_actor){.key = joint_root_key,
+                                                            .capability = "root",
+                                                            .space = JOINT_NAME,
+                                                            .rights = {{"*", "*"}},
+                                                            .n_rights = 1};
+    run.joint_space = run.has_lab ? 2 : 1;
+}
+
+/* The admin and each user have a root here, as they do in kernel. */
+static void add_observed_space(struct genesis *plan)
+{
+    run.observing.space = "observed";
+    for (uint32_t i = 0; i <= run.n_users; i++) {
+        struct genesis_actor *actor = &plan->actors[plan->n_actors++];
+        *actor = plan->actors[i];
+        (void)snprintf(actor->space, sizeof(actor->space), "%s", run.observing.space);
     }
 }
 
@@ -128,6 +151,8 @@ static void draw_observation_settings(void)
 
 static uint64_t draw_rules(void)
 {
+    if (run.has_gateways)
+        return run_has("old rules", 3) ? draw(RULES_OBJECTS, RULES_TRANSACTIONS) : rules_known;
     if (!run_has("old rules", run.has_observations ? 4 : 6))
         return rules_known;
     return draw(run.has_observations && !one_in(8) ? RULES_REPORTS : 1, (uint32_t)rules_known - 1);
@@ -137,8 +162,9 @@ void found_cluster(void)
 {
     struct genesis *plan = genesis_new();
 
-    run.has_observations =
-        run_has("observations", 0) || (run.only == NULL && run.seed % OBSERVING_SEEDS == 0);
+    run.has_gateways = run_has("gateways", 0);
+    run.has_observations = run_has("observations", 0) || (run.only == NULL && !run.has_gateways &&
+                                                          run.seed % OBSERVING_SEEDS == 0);
     if (run.has_observations)
         draw_observation_settings();
     run.rules = plan->rules_version = draw_rules();
@@ -148,16 +174,33 @@ void found_cluster(void)
     run.has_liars = run_has("liars", 3);
     run.has_released_readers = run_has("released readers", 3);
     run.has_lasting_faults = run_has("lasting faults", 4);
+    run.keeps_quorum = run.has_gateways && run_has("only liars", 8);
+    if (run.keeps_quorum)
+        run.has_liars = run.has_lasting_faults = true;
     run.state_interval = run_has("states", 2) || run.prunes ? draw_scale(100, 1600) : 250000;
-    run.n_users = draw(1, run.has_observations ? 2 : USERS_MAX);
+    run.n_users = draw(1, run_has_more_services() ? 2 : USERS_MAX);
     trace("rules %u", (unsigned)run.rules);
     draw_sites(plan);
     add_user(plan, &run.admin, this_host());
     for (uint32_t i = 0; i < run.n_users; i++)
         add_user(plan, &run.users[i], host_new(phrase("c%u", i + 1).text));
-    run.has_lab = run_has("random_events", run.has_observations ? 0 : 3);
+    /* One of the rival members runs the faulty validator. */
+    const bool has_rivals =
+        run_has("rivals", run_has_more_services() ? 0 : 6) && run.rules >= RULES_JOINT;
+    run.has_liars |= has_rivals;
+    run.has_lab = run_has("random_events", run_has_more_services() ? 0 : 4) || has_rivals;
     if (run.has_lab)
         add_lab(plan);
+    if (has_rivals)
+        add_joint_namespace(plan);
+    run.observing.space = NAMESPACE_KERNEL;
+    run.observing.has_hand_overs = run.has_observations && run_has("joint observations", 2) &&
+                                   run.rules >= RULES_JOINT && !run.has_lab &&
+                                   !run.has_small_limits;
+    if (run.observing.has_hand_overs)
+        add_observed_space(plan);
+    if (run.has_gateways)
+        gateways_found(plan);
     add_schemas(plan);
     draw_parameters(&plan->parameters);
     sign_genesis(plan);

@@ -7,6 +7,8 @@
 #include "tests/whole/checkers/nodes.h"
 #include "tests/whole/checkers/retention.h"
 #include "tests/whole/database/server.h"
+#include "tests/whole/etcd/trials.h"
+#include "tests/whole/etcd/writes.h"
 #include "tests/whole/faults/faults.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/workloads/reports.h"
@@ -148,10 +150,15 @@ void *run_main(void *unused)
 {
     found_cluster();
     history_begin();
-    run.trouble_until_us = draw_scale(10, run.has_observations ? 32 : 80) * SECOND;
+    run.trouble_until_us = draw_scale(10, run.has_observations ? 32
+                                          : run.has_gateways   ? 48
+                                                               : 80) *
+                           SECOND;
     for (uint32_t i = 0; i < run.n_sites; i++)
         site_start(&run.sites[i]);
     (void)job_start(this_job->process, look_after_nodes, NULL);
+    if (run.has_gateways)
+        gateways_start();
     workers_start();
     if (run.has_observations)
         audits_start();
@@ -170,12 +177,16 @@ void *run_main(void *unused)
     workers_finish(true_us + PROGRESS_US + WORKER_TRIPS_MAX * run.far_us);
     if (run.has_observations)
         try_tenants();
+    if (run.has_gateways)
+        try_gateways();
     if (run_has("last power cut", 4))
         faults_cut_all_power();
     await_nodes(true);
     await_history();
     if (run.has_observations)
         audits_finish(true_us + PROGRESS_US);
+    if (run.has_gateways)
+        writes_check();
     check_databases();
     expect_known_words();
     servers_save_recordings(run.recording);

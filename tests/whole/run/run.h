@@ -57,6 +57,9 @@ struct observation_settings {
     uint32_t anchor_interval_s, horizon_s;
     uint32_t quota; /* 0: the default */
     bool drops_history;
+    const char *space;   /* in which the tenants report */
+    bool has_hand_overs; /* of that namespace to T0, and back */
+    bool is_joint;       /* after the last of them */
 };
 
 extern struct run {
@@ -74,15 +77,25 @@ extern struct run {
     struct sign_pair t0[T0_KEYS];
     struct genesis *genesis;
     char *genesis_text;
-    uint64_t rules; /* in force */
+    uint64_t rules;       /* in force */
+    uint32_t joint_space; /* the number of the joint namespace; 0: there is none */
     uint32_t state_interval;
     uint64_t far_us; /* the further one-way delay of the first user */
     bool prunes, has_small_limits, has_liars, has_lab, has_released_readers;
-    bool has_lasting_faults; /* the faulty validators lie for ever, or else die for good */
+    bool has_lasting_faults;  /* the faulty validators lie for ever, or else die for good */
+    bool keeps_quorum;        /* those are the only faults of nodes and of the network */
+    bool awaits_many_watches; /* on the stream of one client of a gateway */
+    bool raises_revisions;    /* which only the checks of etcd's API can follow */
     uint64_t pauses_calls_until_us;
-    bool has_observations;
+    bool has_observations, has_gateways;
     struct observation_settings observing;
 } run;
+
+/* A run with further services has fewer other clients and shorter faults, to keep it cheap. */
+static inline bool run_has_more_services(void)
+{
+    return run.has_observations || run.has_gateways;
+}
 
 /* ---- run.c ---- */
 
@@ -104,6 +117,8 @@ void found_cluster(void);
 struct site *site_new(void);
 /* From now on its node is started again whenever it has ended. */
 void site_start(struct site *site);
+/* Runs a service in this process, and demands that it does not exit with an error. */
+void run_to_its_end(struct process *process, void *(*main_function)(void *));
 void site_draw_settings(struct site *site);
 /* NULL: this host has no node. */
 struct site *site_of(const struct host *host);

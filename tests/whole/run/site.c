@@ -171,7 +171,7 @@ static void *run_anti_entropy(void *unused)
     _exit(service_main(&anti_entropy_service, N_ELEMENTS(argv) - 1, argv));
 }
 
-static void run_to_its_end(struct process *process, void *(*main_function)(void *))
+void run_to_its_end(struct process *process, void *(*main_function)(void *))
 {
     (void)job_start(process, main_function, NULL);
     while (!process->is_over)

@@ -1,5 +1,7 @@
-/* Clients ask for approvals, and three approvers vote, change their minds, and lose their votes. */
+/* Clients ask for approvals, and three approvers vote, change their minds and their keys, and lose
+ * their votes. Two of them may be a group. */
 #include "common/platform/keys/keygen.h"
+#include "common/pure/governance/rules.h"
 #include "common/pure/schema/policy_capability.h"
 #include "tests/whole/workloads/worker.h"
 
@@ -7,15 +9,40 @@
 #define TOO_LATE "STEP_WRONG_STATE VOTE_TOO_LATE REVISION_MISMATCH"
 /* Rules 3 reject a retraction, and an approver without a capability is no actor. */
 #define NOT_COUNTED                                                                                \
-    TOO_LATE " VOTE_REPEATED VOTE_NO_YES VOTE_REVOKED REJECTED DENIED UNKNOWN_ACTOR NO_RIGHT"
+    TOO_LATE " VOTE_REPEATED VOTE_NO_YES VOTE_REVOKED REJECTED DENIED UNKNOWN_ACTOR NO_RIGHT"      \
+             " KEY_ROTATED_AWAY"
 
 /* Each worker has a policy of its own. */
 struct policy {
-    struct phrase name, prefix, paths[N_APPROVERS];
+    struct phrase name, prefix;
     struct key keys[N_APPROVERS];
     uint32_t need;
+    bool has_groups;
     bool is_registered;
 };
+
+static struct phrase path_of(const struct key *key)
+{
+    return phrase("/%.32s.pem", hex_of(key, sizeof(*key)).text);
+}
+
+static struct key make_key(void)
+{
+    const struct phrase path = phrase("/%s.pem", unique_name().text);
+    struct key key;
+
+    MUST(key_new(path.text, NULL, &key, NULL) == APM_OK);
+    MUST(rename(path.text, path_of(&key).text) == 0);
+    return key;
+}
+
+static struct key current_key(const struct policy *policy, uint32_t i)
+{
+    const struct model_version *type =
+        model_type(history_model(), KERNEL, span_of_text(policy->prefix.text));
+
+    return type != NULL ? type->holders[i] : policy->keys[i];
+}
 
 static struct policy *policy_of(struct worker *worker)
 {
@@ -27,10 +54,9 @@ static struct policy *policy_of(struct worker *worker)
     policy->name = phrase("pay-%s", unique_name().text);
     policy->prefix = phrase("%s/", policy->name.text);
     policy->need = one_in(2) ? 2 : draw(1, N_APPROVERS);
-    for (uint32_t i = 0; i < N_APPROVERS; i++) {
-        policy->paths[i] = phrase("/%s-%u.pem", policy->name.text, i);
-        MUST(key_new(policy->paths[i].text, NULL, &policy->keys[i], NULL) == APM_OK);
-    }
+    policy->has_groups = run.rules >= RULES_APPROVER_GROUPS && policy->need <= 2 && one_in(2);
+    for (uint32_t i = 0; i < N_APPROVERS; i++)
+        policy->keys[i] = make_key();
     return policy;
 }
 
@@ -39,17 +65,18 @@ static void seat(struct worker *worker, const struct policy *policy, uint32_t i,
 {
     const struct policy_capability_id id = policy_capability_id(
         POLICY_APPROVER_ROLE, &policy->keys[i], span_of_text(policy->prefix.text));
+    const struct key key = current_key(policy, i);
 
-    if (is_seated == (model_actor(history_model(), &policy->keys[i]) != NULL))
+    if (is_seated == (model_actor(history_model(), &key) != NULL))
         return;
     if (is_seated)
         (void)worker_apply(
             worker, "CapabilityGranted",
             phrase("'capability_id':'%s','subject':'%s','resource_prefix':'%s','rights':['%s']",
-                   id.text, hex_of(&policy->keys[i], sizeof(struct key)).text, policy->prefix.text,
+                   id.text, hex_of(&key, sizeof(struct key)).text, policy->prefix.text,
                    POLICY_APPROVER_RIGHT)
                 .text,
-            "CAPABILITY_EXISTS" NO_ROOM);
+            "CAPABILITY_EXISTS KEY_ROTATED_AWAY" NO_ROOM);
     else
         (void)worker_apply(worker, "CapabilityRevoked",
                            phrase("'capability_id':'%s'", id.text).text,
@@ -87,12 +114,35 @@ static void vote(struct worker *worker, struct apm2_approval_task task, uint32_t
 {
     static const enum apm2_approval_verb others[] = {APM2_APPROVAL_DENY, APM2_APPROVAL_RETRACT,
                                                      APM2_APPROVAL_CANCEL};
-    struct apm2_session *session = worker_open_session(policy_of(worker)->paths[approver].text);
+    const struct key key = current_key(policy_of(worker), approver);
+    struct apm2_session *session = worker_open_session(path_of(&key).text);
 
     task.verb = one_in(4) ? DRAW_FROM(others) : APM2_APPROVAL_APPROVE;
     json_decref(do_task(worker, session, task, NOT_COUNTED));
     apm2_call_close(&worker->call);
     apm2_session_close(&session);
+}
+
+static void rotate(struct worker *worker, uint32_t approver)
+{
+    const struct key old = current_key(policy_of(worker), approver), next = make_key();
+    struct apm2_session *own = worker->session;
+
+    worker->session = worker_open_session(path_of(&old).text);
+    (void)worker_apply(worker, "KeyRotated", rotation_fields(&old, &next).text,
+                       "DENIED UNKNOWN_ACTOR KEY_ROTATED_AWAY");
+    apm2_session_close(&worker->session);
+    worker->session = own;
+}
+
+/* Now and then so often that some of its keys are forgotten. */
+static void rotate_and_vote(struct worker *worker, struct apm2_approval_task task)
+{
+    const uint32_t approver = draw(0, N_APPROVERS - 1);
+
+    for (uint32_t n = one_in(8) ? 9 : 1; n > 0 && !worker->has_failed; n--)
+        rotate(worker, approver);
+    vote(worker, task, approver);
 }
 
 static bool is_in_state(const char *id, const char *state)
@@ -123,10 +173,12 @@ static void decide_and_use(struct worker *worker, const json_t *request)
     const struct apm2_approval_task task = {APM2_APPROVAL_GET, .id = text_at(request, "id"),
                                             .digest = text_at(request, "digest")};
     const struct apm2_approval_task list = {APM2_APPROVAL_LIST, .policy = policy->name.text,
-                                            .includes_ended = true};
+                                            .includes_ended = true, .includes_history = one_in(2)};
 
     for (uint32_t n = draw(1, N_APPROVERS + 1); n > 0 && !worker->has_failed; n--)
         vote(worker, task, n % N_APPROVERS);
+    if (run.rules >= RULES_LASTING_SEATS && one_in(3))
+        rotate_and_vote(worker, task);
     if (one_in(4))
         seat(worker, policy, draw(0, N_APPROVERS - 1), false);
     if (one_in(3))
@@ -140,7 +192,9 @@ static void decide_and_use(struct worker *worker, const json_t *request)
 void step_approval(struct worker *worker)
 {
     struct policy *policy = policy_of(worker);
-    const struct definition_options options = {policy->keys, N_APPROVERS, .need = policy->need};
+    static const struct joint_name groups[N_APPROVERS] = {{"acme"}, {"bolt"}, {"bolt"}};
+    const struct definition_options options = {policy->keys, N_APPROVERS, .need = policy->need,
+                                               .groups = policy->has_groups ? groups : NULL};
     const struct phrase payload = phrase("{'action':{'pay':'%s'}}", unique_name().text);
     const struct apm2_approval_task task = {.verb = APM2_APPROVAL_REQUEST,
                                             .policy = policy->name.text,

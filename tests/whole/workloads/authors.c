@@ -27,13 +27,18 @@ static struct key new_key(void)
 
 bool author_follow(struct author *author)
 {
-    const struct model_capability *capability =
-        model_capability(history_model(), KERNEL, span_of_text(author->capability.text));
+    const struct model_capability *capability = model_capability(
+        history_model(), model_space(history_model(), span_of_text(run.observing.space)),
+        span_of_text(author->capability.text));
 
+    if (capability != NULL && capability->expires_ms != 0 &&
+        capability->expires_ms < true_wall_ms())
+        return false;
     if (capability != NULL && !key_eq(&capability->subject, &author->key)) {
         author->key = capability->subject;
         apm2_session_close(&author->session);
         author->session = worker_open_session(path_of(&author->key).text);
+        MUST(apm2_session_set_namespace(author->session, run.observing.space, NULL));
     }
     return capability != NULL;
 }
@@ -58,6 +63,7 @@ static bool grant(struct worker *worker, struct author *author, const char *type
 
 bool author_begin(struct worker *worker, struct author *author, const char *fields)
 {
+    MUST(apm2_session_set_namespace(worker->session, run.observing.space, NULL));
     return grant(worker, author, "CapabilityGranted", fields) && author_follow(author);
 }
 
@@ -79,10 +85,11 @@ bool author_change(struct worker *worker, struct author *author, enum author_cha
 
     if (change != AUTHOR_GETS_IMPOSED_KEY)
         worker->session = author->session;
-    const bool is_done = change == AUTHOR_DELEGATES && author->depth <= DEPTH_MAX
-                             ? grant(worker, author, "CapabilityDelegated",
-                                     phrase(",'from':'%s'", author->capability.text).text)
-                             : rotate(worker, author, change == AUTHOR_GETS_IMPOSED_KEY);
+    const bool is_done =
+        change == AUTHOR_DELEGATES && author->depth <= DEPTH_MAX && !run.observing.has_hand_overs
+            ? grant(worker, author, "CapabilityDelegated",
+                    phrase(",'from':'%s'", author->capability.text).text)
+            : rotate(worker, author, change == AUTHOR_GETS_IMPOSED_KEY);
     worker->session = own;
     return author_follow(author) && is_done;
 }

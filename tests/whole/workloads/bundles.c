@@ -47,7 +47,7 @@ static void check_outcome(uint32_t space, const struct apm2_bundle *bundle,
         history_bundle(space, (const struct hash *)bundle->id, codes, &n);
 
     /* Random events without a right are not ordered. */
-    if (space == LAB && reply->height == 1 && hash_is_zero((const struct hash *)reply->block))
+    if (space != KERNEL && reply->height == 1 && hash_is_zero((const struct hash *)reply->block))
         return;
     trace_count("checked", "outcomes of bundles");
     if (first == NULL ? reply->height != 0
@@ -144,18 +144,28 @@ void step_submit_bundles(struct worker *worker)
     apm2_cluster_close(&sender.cluster);
 }
 
+void lab_send(uint32_t space, struct apm2_bundle **bundles, uint32_t n)
+{
+    struct sender sender = {.space = space, .n = n, .expiry_height = lab_expiry_height()};
+
+    MUST(n <= BUNDLES_MAX && apm2_cluster_open(GENESIS_PATH, &sender.cluster, NULL));
+    for (uint32_t i = 0; i < n; i++)
+        sender.bundles[i] = bundles[i];
+    send_to_panel(&sender);
+    for (uint32_t i = 0; i < n; i++)
+        free(bundles[i]);
+    apm2_cluster_close(&sender.cluster);
+}
+
 void step_random_events(struct worker *worker)
 {
-    struct sender sender = {.space = LAB};
+    const uint32_t space = run.joint_space != KERNEL && !one_in(4) ? run.joint_space : LAB;
+    struct apm2_bundle *bundles[BUNDLES_MAX];
+    uint32_t n = 0;
 
-    sender.expiry_height = history.height + run.genesis->parameters.bundle_expiry_heights_max / 2;
-    MUST(apm2_cluster_open(GENESIS_PATH, &sender.cluster, NULL));
-    for (uint32_t n = draw(1, BUNDLES_MAX); n > 0; n--) {
-        sender.bundles[sender.n] = lab_draw_bundle(sender.expiry_height);
-        sender.n += sender.bundles[sender.n] != NULL;
+    for (uint32_t i = draw(1, BUNDLES_MAX); i > 0; i--) {
+        bundles[n] = lab_draw_bundle(space, NULL);
+        n += bundles[n] != NULL;
     }
-    send_to_panel(&sender);
-    for (uint32_t i = 0; i < sender.n; i++)
-        free(sender.bundles[i]);
-    apm2_cluster_close(&sender.cluster);
+    lab_send(space, bundles, n);
 }

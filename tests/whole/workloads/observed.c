@@ -27,6 +27,7 @@ json_t *read_observed(struct worker *worker, struct apm2_session *session,
     char *text = NULL;
 
     query.size = sizeof(query);
+    query.space = run.observing.space;
     query.timeout_ms = draw_timeout_ms();
     if (!worker_note(
             worker,

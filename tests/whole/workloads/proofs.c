@@ -40,13 +40,16 @@ static json_t *fetch(struct worker *worker, struct apm2_proof_options options, c
 static void prove_lease(struct worker *worker, const char *name)
 {
     const uint64_t height = history.height;
-    json_t *report = fetch(worker, (struct apm2_proof_options){.resource = name}, name, "");
+    const uint64_t flags = one_in(2) ? APM2_PROOF_PARTY : 0;
+    json_t *report =
+        fetch(worker, (struct apm2_proof_options){.resource = name, .flags = flags}, name, "");
     json_t *claim = json_object_get(report, "lease");
 
     if (report == NULL)
         return;
     struct view view = view_new((struct selection){OF_LEASE, worker->space, name, false});
-    view.members = "holder id token issued_ms";
+    view.members =
+        flags != 0 ? "holder id token issued_ms issuer member" : "holder id token issued_ms";
     (void)json_object_set(claim, "id", json_object_get(claim, "lease_id"));
     if (strcmp(text_at(claim, "state"), "free") != 0)
         view_add(&view, text_at(claim, "resource"), json_incref(claim));

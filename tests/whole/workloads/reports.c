@@ -98,6 +98,14 @@ static void report_once(struct worker *worker, const struct reporter *reporter)
     worker->has_failed |= is_among(worker->detail.error, "DENIED REJECTED");
 }
 
+/* In a joint namespace, it matters whether a right ends before a report is endorsed. */
+static const char *draw_terms(void)
+{
+    if (run.observing.has_hand_overs && one_in(4))
+        return ",'ttl_ms':12000";
+    return one_in(2) ? ",'leases_max':2" : "";
+}
+
 void step_report(struct worker *worker)
 {
     static const enum author_change changes[] = {AUTHOR_ROTATES, AUTHOR_ROTATES, AUTHOR_ROTATES,
@@ -110,8 +118,7 @@ void step_report(struct worker *worker)
             one_in(2) ? 0 : (int64_t)draw(0, 9 * SECOND) - 6 * (int64_t)SECOND;
         worker->pause_ms /= 2;
     }
-    if (!author_follow(&reporter->author) &&
-        !author_begin(worker, &reporter->author, one_in(2) ? ",'leases_max':2" : ""))
+    if (!author_follow(&reporter->author) && !author_begin(worker, &reporter->author, draw_terms()))
         return;
     await_writing_time();
     for (uint32_t n = draw(1, 3); n > 0 && !worker->has_failed; n--)
@@ -123,10 +130,12 @@ void step_report(struct worker *worker)
 /* As `apm2 observe put` does without a key. A small number is its own MessagePack. */
 void step_observe_as_node(struct worker *worker)
 {
-    const struct phrase id = draw_shared_id();
+    const struct phrase id = run.observing.has_hand_overs && one_in(2)
+                                 ? phrase("node/%s/0", site_draw()->host->name)
+                                 : draw_shared_id();
     const uint8_t value = (uint8_t)draw(0, 4);
     const struct wire_observe_put put = {.request = 1,
-                                         .space = span_of_text(NAMESPACE_KERNEL),
+                                         .space = span_of_text(run.observing.space),
                                          .kind = span_of_text(DRAW_FROM(kinds)),
                                          .key = span_of_text(id.text),
                                          .payload = span_of(&value, 1)};

@@ -3,6 +3,7 @@
 
 #include "common/platform/os/mem.h"
 #include "tests/whole/checkers/audits.h"
+#include "tests/whole/faults/faults.h"
 #include "tests/whole/net/net.h"
 #include "tests/whole/workloads/reports.h"
 
@@ -23,8 +24,13 @@ static void settle(void)
 /* False: the ledger has no room for another tenant. */
 static bool begin_tenant(struct author *author, const char *fields)
 {
+    if (run.observing.has_hand_overs)
+        governance_hand_over(false);
     const bool has_begun = author_begin(&tester, author, fields);
-
+    if (run.observing.has_hand_overs) {
+        governance_hand_over(true);
+        settle();
+    }
     job_sleep(SECOND); /* until all nodes know it */
     return has_begun;
 }

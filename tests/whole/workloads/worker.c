@@ -19,8 +19,9 @@ static const struct workload {
     uint32_t weight;
     void (*step)(struct worker *worker);
 } workloads[] = {WORKLOADS(WORKLOAD_ROW)};
+static const struct workload etcd_workloads[] = {ETCD_WORKLOADS(WORKLOAD_ROW)};
 
-static struct worker workers[USERS_MAX * WORKERS_OF_USER + 2];
+static struct worker workers[USERS_MAX * WORKERS_OF_USER + 3];
 static uint32_t n_workers;
 
 /* ---- for the steps ---- */
@@ -152,9 +153,13 @@ json_t *worker_ask(struct worker *worker, const char *verb, const char *args, co
 
 static void take_step(struct worker *worker)
 {
+    worker->has_failed = false;
+    if (has_prefix(worker->workload->name, "etcd_")) { /* it needs no session */
+        worker->workload->step(worker);
+        return;
+    }
     if (worker->session == NULL)
         worker->session = worker_open_session(KEY_PATH);
-    worker->has_failed = false;
     worker->space = KERNEL;
     MUST(apm2_session_set_namespace(worker->session, NAMESPACE_KERNEL, NULL));
     if (run.rules >= worker->workload->rules)
@@ -184,17 +189,17 @@ static void *work(void *argument)
     return NULL;
 }
 
-static const struct workload *draw_workload(void)
+static const struct workload *draw_workload(const struct workload *list, size_t n)
 {
     const struct workload *chosen = NULL;
     uint32_t total = 0;
 
-    for (size_t i = 0; i < N_ELEMENTS(workloads); i++) {
-        if (!run_allows(workloads[i].name))
+    for (size_t i = 0; i < n; i++) {
+        if (!run_allows(list[i].name))
             continue;
-        total += workloads[i].weight;
-        if (draw(1, total) <= workloads[i].weight)
-            chosen = &workloads[i];
+        total += list[i].weight;
+        if (draw(1, total) <= list[i].weight)
+            chosen = &list[i];
     }
     if (chosen == NULL)
         violation("the simulator", "--only names no workload");
@@ -226,21 +231,48 @@ static void start_observers(void)
     }
 }
 
-void workers_start(void)
+/* The first one always writes. A client of libapm2 leaves gaps between their revisions. */
+static void start_etcd_clients(void)
+{
+    const struct user *last = &run.users[run.n_users - 1];
+
+    for (uint32_t i = 0, n = draw(4, 7); i < n; i++) {
+        const struct user *user = &run.users[i % run.n_users];
+        start_worker(process_new(user->host), user,
+                     i == 0 ? &etcd_workloads[0]
+                            : draw_workload(etcd_workloads, N_ELEMENTS(etcd_workloads)));
+    }
+    if (run.only == NULL && !run.raises_revisions && one_in(2))
+        start_worker(process_new(last->host), last,
+                     draw_workload(workloads, N_ELEMENTS(workloads)));
+}
+
+static void start_library_clients(void)
 {
     static const struct workload in_lab = {"random_events", 1, 0, step_random_events};
+    static const struct workload member = {"member", 5, 0, step_member};
     static const struct workload greedy = {"greedy_neighbour", 4, 0, step_greedy_neighbour};
 
     for (const struct user *user = run.users; user < run.users + run.n_users; user++) {
         struct process *program = process_new(user->host);
         for (uint32_t n = draw(1, run.has_observations ? 1 : WORKERS_OF_USER); n > 0; n--)
-            start_worker(program, user, draw_workload());
+            start_worker(program, user, draw_workload(workloads, N_ELEMENTS(workloads)));
         if (run.has_lab && user == &run.users[run.n_users - 1])
             start_worker(program, user, &in_lab);
+        if (run.has_lab && run.joint_space != KERNEL && user == &run.users[run.n_users - 1])
+            start_worker(program, user, &member);
         if (user == &run.users[run.n_users - 1] &&
             run_has(greedy.name, run.has_observations ? 0 : 8))
             start_worker(program, user, &greedy);
     }
+}
+
+void workers_start(void)
+{
+    if (run.has_gateways)
+        start_etcd_clients();
+    else
+        start_library_clients();
     if (run.has_observations)
         start_observers();
 }

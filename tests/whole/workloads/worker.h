@@ -111,11 +111,28 @@ void check_write(const struct worker *worker, const char *value, bool is_ok, uin
     X(submit_bundles, 1, 1)                                                                        \
     X(inspect_node, 1, 2)
 
+/* The same for the clients of gateways. */
+#define ETCD_WORKLOADS(X)                                                                          \
+    X(etcd_requests, 3, 2)                                                                         \
+    X(etcd_burst, 3, 1)                                                                            \
+    X(etcd_pages, 3, 2)                                                                            \
+    X(etcd_compact, 3, 1)                                                                          \
+    X(etcd_grow, 3, 2)                                                                             \
+    X(etcd_lease, 3, 2)                                                                            \
+    X(etcd_lock, 3, 2)                                                                             \
+    X(etcd_watch, 3, 4)
+
 #define WORKLOAD_STEP(name, rules, weight) void step_##name(struct worker *worker);
 WORKLOADS(WORKLOAD_STEP)
+ETCD_WORKLOADS(WORKLOAD_STEP)
 /* A run with the namespace of lab.h has one more worker for this. */
 void step_random_events(struct worker *worker);
 /* So has a run with the feature of this name. */
 void step_greedy_neighbour(struct worker *worker);
+/* So has a run with both the lab and a joint namespace. */
+void step_member(struct worker *worker);
+/* Has T0 give the key all rights below the prefix in the joint namespace, unless it has them. False
+ * if that has not taken effect yet. */
+bool join_consortium(const struct key *key, const char *prefix);
 
 #endif
