@@ -1,5 +1,5 @@
 project('apm2', 'c',
-  version: '0.3.0',
+  version: '0.4.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: [
@@ -74,7 +74,11 @@ yaml = dependency('yaml-0.1')
 microhttpd = dependency('libmicrohttpd')
 gnutls = dependency('gnutls')
 ssl = dependency('libssl') # the source of `apm2 etcd import`
+jose = dependency('jose')
+# Only its header: common/platform/net/http_client.c loads the library when it needs it.
+curl = dependency('libcurl').partial_dependency(compile_args: true, includes: true)
 nghttp2 = dependency('libnghttp2')
+zlib = dependency('zlib')
 protobuf_c = dependency('libprotobuf-c')
 systemd = dependency('libsystemd')
 check = dependency('check', required: get_option('tests'))

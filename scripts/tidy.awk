@@ -118,6 +118,9 @@ function check_static(text) {
     # Pure code calls it without a context, and its answers do not depend on that state.
     if (FILENAME == "common/platform/signature/sig_check.c")
         return
+    # A process has one environment, one set of inherited pipes and one ssh-agent.
+    if (FILENAME ~ /\/(keys\/ssh_agent|line\/key_source|cluster\/session_key)\.c$/)
+        return
     # Sessions that know nothing of one another find their common engine there.
     if (FILENAME ~ /^services\/libapm2\/(engine\/engine_pool|base\/process_id)\.c$/)
         return

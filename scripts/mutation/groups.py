@@ -36,6 +36,7 @@ GROUPS = {
     "exchange": Group(EXCHANGE),
     "sim": Group(SIM, seeds=5000, seeds_per_run=500),
     "whole": Group(WHOLE, seeds=60, scenarios="tests/whole/planted"),
+    "gateways": Group(WHOLE, seeds=60, options=" --with gateways"),
 }
 
 

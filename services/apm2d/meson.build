@@ -1,5 +1,5 @@
 apm2d_sources = []
-foreach name : ['child.c', 'control.c', 'host.c', 'restart_policy.c', 'notify.c', 'process_table.c', 'process_table_read.c', 'spawn.c',
+foreach name : ['child.c', 'options.c', 'control.c', 'host.c', 'restart_policy.c', 'notify.c', 'process_table.c', 'process_table_read.c', 'spawn.c',
     'landlock.c', 'sandbox.c', 'watcher.c']
   apm2d_sources += files(name)
 endforeach

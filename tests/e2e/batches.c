@@ -135,9 +135,12 @@ static void send_bad_batches(const struct run *run)
     const struct span others[] = {span_of("x", 1), span_of(nested, sizeof(nested)),
                                   encode_submit(run->bundles[LARGE], large, sizeof(large))};
     const struct card *card = &run->cluster->members.cards[0];
-    const struct client_target target = {card->address, card->client_port,
-                                         &card->services[CARD_CONSENSUS].curve, run->cluster->queue,
-                                         false};
+    const struct client_target target = {card->address,
+                                         card->client_port,
+                                         &card->services[CARD_CONSENSUS].curve,
+                                         run->cluster->queue,
+                                         false,
+                                         NULL};
     struct client_connection *door = NULL;
     struct wire_answer answer;
     zmq_msg_t frame;

@@ -4,11 +4,11 @@ fuzz_targets = [
     'fuzz_client.c', 'fuzz_payload.c', 'fuzz_outcomes.c', 'fuzz_evidence.c', 'fuzz_feed.c',
     'fuzz_definition.c', 'fuzz_object.c', 'fuzz_stream.c', 'fuzz_report.c']],
   [core_dep, ['fuzz_safety.c', 'fuzz_intent.c']],
-  [gateway_dep, ['fuzz_etcd.c']],
+  [gateway_dep, ['fuzz_etcd.c', 'fuzz_oidc.c']],
   [node_dep, ['fuzz_read.c']],
   [replica_dep, ['fuzz_state.c']],
   [platform_dep, ['fuzz_event_json.c', 'fuzz_card.c', 'fuzz_genesis.c', 'fuzz_slot_file.c',
-    'fuzz_key_file.c', 'fuzz_proof.c', 'fuzz_settings.c', 'fuzz_text.c']],
+    'fuzz_key_file.c', 'fuzz_proof.c', 'fuzz_settings.c', 'fuzz_ssh.c', 'fuzz_text.c']],
 ]
 # Compiled once for all targets: form.c expands every message, and is the slowest file of the tree.
 fuzz_frame = static_library('fuzz_frame', 'fuzz.c', 'heap.c', 'form.c',

@@ -377,6 +377,19 @@ static void key_file_seeds(const char *directory)
     put(&(struct out){directory, "key_file"}, "x25519", span_of(text, size));
 }
 
+static void ssh_seeds(const char *directory)
+{
+    static const char signature[88] = "\x0e\0\0\0\x53\0\0\0\x0bssh-ed25519\0\0\0\x40";
+    static const char list[64] = "\x0c\0\0\0\x01\0\0\0\x33\0\0\0\x0bssh-ed25519\0\0\0\x20\1\2\3";
+    const struct out out = {directory, "ssh"};
+
+    put(&out, "signature", span_of(signature, sizeof(signature)));
+    put(&out, "list", span_of(list, sizeof(list)));
+    put_text(&out, "keys",
+             "# a\nssh-rsa AAAAB3==\nfrom=\"a b\" ssh-ed25519 "
+             "AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f ann\n");
+}
+
 /* ---- what people write ---- */
 
 static void text_seeds(const char *directory)
@@ -464,7 +477,7 @@ static void genesis_seeds(const char *directory)
 static void definition_seeds(const char *directory)
 {
     static const struct key keys[] = {{{1}}, {{2}}};
-    static const struct definition_options approved = {keys, N_ELEMENTS(keys), 2, 0};
+    static const struct definition_options approved = {keys, N_ELEMENTS(keys), .need = 2};
     json_t *payload = json_pack("{s:s, s:[s,s], s:f}", "title", "t", "labels", "a", "b", "x", 0.5);
 
     for (uint32_t i = 0; i < n_shipped_definitions; i++) {
@@ -526,6 +539,7 @@ int main(int argc, char **argv)
     intent_seeds(argv[1]);
     slot_file_seeds(argv[1]);
     key_file_seeds(argv[1]);
+    ssh_seeds(argv[1]);
     text_seeds(argv[1]);
     genesis_seeds(argv[1]);
     definition_seeds(argv[1]);

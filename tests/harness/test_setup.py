@@ -36,9 +36,9 @@ class Setup(TreeTest):
     def test_without_apt_only_a_missing_library_stops_it(self):
         folder = self.libraries()
         self.call(0, "scripts/packages", "build", "run", APM2_NO_APT="1")
-        (folder / "jansson.pc").unlink()
+        (folder / "yaml-0.1.pc").unlink()
         output = self.call(1, "scripts/packages", "build", "run", APM2_NO_APT="1")
-        self.assertRegex(output, "MISSING +library jansson")
+        self.assertRegex(output, "MISSING +library yaml")
         self.assertEqual(output.count("MISSING"), 1, output)
 
     def test_msgpack_is_found_under_its_other_name(self):
