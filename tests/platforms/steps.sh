@@ -25,7 +25,7 @@ step() {
 install_packages() {
     scripts/package
     scripts/quietly apt-get -y --no-install-recommends install \
-        ./build-package/{apm2,libapm2-0,libapm2-dev,python3-apm2}_*.deb
+        ./build-package/{apm2,apm2-client,libapm2-0,libapm2-dev,python3-apm2}_*.deb
 }
 
 # use_packages NAME: with the installed programs. Python writes that object, and HTTP reads it.
