@@ -522,6 +522,12 @@ tests:
       - {series: 'apm2_gateway_answers_total{job="apm2-gateway", cluster="c", instance="busy", status="success"}', values: '0+1000x20'}
       - {series: 'apm2_gateway_answers_total{job="apm2-gateway", cluster="c", instance="busy", status="server_error"}', values: '0+10x20'}
       - {series: 'apm2_gateway_answers_total{job="apm2-gateway", cluster="c", instance="idle", status="server_error"}', values: '0x10 1x10'}
+      - {series: 'apm2_gateway_mirror_fill_ratio{job="apm2-gateway", cluster="c", instance="filling"}', values: '0.81x20'}
+      - {series: 'apm2_gateway_mirror_fill_ratio{job="apm2-gateway", cluster="c", instance="roomy"}', values: '0.79x20'}
+      - {series: 'apm2_gateway_mirrors_outgrown{job="apm2-gateway", cluster="c", instance="outgrown"}', values: '1x20'}
+      - {series: 'apm2_gateway_mirrors_outgrown{job="apm2-gateway", cluster="c", instance="roomy"}', values: '0x20'}
+      - {series: 'apm2_gateway_issuers_failing{job="apm2-gateway", cluster="c", instance="long"}', values: '1x70'}
+      - {series: 'apm2_gateway_issuers_failing{job="apm2-gateway", cluster="c", instance="brief"}', values: '0x40 1x30'}
       - {series: 'apm2_gateway_certificate_expiry_seconds{job="apm2-gateway", cluster="c", instance="soon"}', values: '1000000x20'}
       - {series: 'apm2_gateway_certificate_expiry_seconds{job="apm2-gateway", cluster="c", instance="late"}', values: '2000000x20'}
       - {series: 'apm2_gateway_certificate_expiry_seconds{job="apm2-gateway", cluster="c", instance="plain"}', values: '0x20'}
@@ -532,6 +538,15 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="Apm2GatewayFailing", alertstate="firing"})
         eval_time: 3m
         exp_samples: [{labels: '{instance="cut"}', value: 1}, {labels: '{instance="errors"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="Apm2GatewayMirrorFilling", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{instance="filling"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="Apm2GatewayMirrorOutgrown", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{instance="outgrown"}', value: 1}]
+      - expr: count by (instance) (ALERTS{alertname="Apm2GatewayIssuerFailing", alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{instance="long"}', value: 1}]
       - expr: count by (instance) (ALERTS{alertname="Apm2GatewayCertificateExpiring", alertstate="firing"})
         eval_time: 3m
         exp_samples: [{labels: '{instance="soon"}', value: 1}]

@@ -493,6 +493,33 @@ spec:
             description: "It reaches too few validators, or over 5 % of its answers are server errors."
             command: kubectl logs -l app=apm2-gateway --prefix
             runbook: apm2gatewayfailing
+        - alert: Apm2GatewayIssuerFailing
+          expr: max by (cluster, instance) (apm2_gateway_issuers_failing) > 0
+          for: 10m # the condition
+          labels: {severity: warning}
+          annotations:
+            summary: "{{ $labels.instance }} cannot fetch the keys of an OIDC issuer"
+            description: "The issuer's tokens will be refused once it changes its signing key."
+            command: kubectl logs -l app=apm2-gateway --prefix
+            runbook: apm2gatewayissuerfailing
+        - alert: Apm2GatewayMirrorFilling
+          expr: max by (cluster, instance) (apm2_gateway_mirror_fill_ratio) > 0.8
+          for: 20s
+          labels: {severity: warning}
+          annotations:
+            summary: "The mirrors of {{ $labels.instance }} use {{ $value | humanizePercentage }} of their memory"
+            description: "A caller whose keys do not fit loses paged lists and old revisions."
+            command: kubectl logs -l app=apm2-gateway --prefix
+            runbook: apm2gatewaymirrorfilling
+        - alert: Apm2GatewayMirrorOutgrown
+          expr: max by (cluster, instance) (apm2_gateway_mirrors_outgrown) > 0
+          for: 20s
+          labels: {severity: critical}
+          annotations:
+            summary: "A caller has outgrown its mirror at {{ $labels.instance }}"
+            description: "Its paged lists and reads of old revisions fail. Give the gateway more memory."
+            command: kubectl logs -l app=apm2-gateway --prefix
+            runbook: apm2gatewaymirroroutgrown
         - alert: Apm2GatewayCertificateExpiring
           expr: min by (cluster, instance) (apm2_gateway_certificate_expiry_seconds > 0) - time() < 14 * 86400
           for: 20s
