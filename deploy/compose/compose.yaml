@@ -567,6 +567,7 @@ services:
   genesis: # once all nodes have keys
     <<: *service
     command: [prepare-cluster, n1, n2, n3, n4]
+    environment: {FOUNDING_ROOM: "${APM2_ROOM:-}"}
     restart: "no"
     volumes:
       - operator:/var/lib/apm2

@@ -1,6 +1,6 @@
 # The images of a node. Each target is one image:
 #
-#   node        the five services, the gateway and the command apm2: what the Debian package installs
+#   node        the five services, the gateway and the command apm2: what the Debian packages install
 #   toolbox     node, and the programs that the runbook types
 #   postgres    the database of one node
 #   monitoring  Prometheus and Alertmanager with our rules
@@ -30,9 +30,9 @@ COPY deploy/image/await-* deploy/image/follow-node deploy/image/hold-node deploy
 # tini is process 1 of a validator's containers in Kubernetes. A script or server in that place loses
 # a stop signal that arrives before it has a handler, and the pod then waits out its grace period.
 FROM user AS programs
-COPY --from=package /apm2_*.deb /tmp/
+COPY --from=package /apm2_*.deb /apm2-client_*.deb /tmp/
 RUN apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/apm2_*.deb tini \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/*.deb tini \
     && apt-get clean && rm -rf /tmp/*.deb /var/lib/apt/lists/*
 RUN install -d -o apm2 -g 0 -m 0770 /backup /etc/apm2/card /etc/apm2/conf.d /etc/apm2/feed-keys \
         /secure /var/lib/apm2-gateway \

@@ -12,6 +12,10 @@ validators: 4                # a later change also needs a change of the members
 # cluster, and keeps its T0 keys in a Secret.
 genesisConfigMap: ""
 
+# How much one tenant can store in objects, as in 1GiB. It counts only when the chart founds the
+# cluster; later, use `apm2 governance set-parameter room=1GiB`. Raise stateMemoryMiB with it.
+room: ""
+
 # With an id, the release is a single validator whose peers run elsewhere.
 organisation:
   id: ""
@@ -67,6 +71,7 @@ gateway:
   enabled: false
   replicas: 2
   tlsSecret: ""              # with tls.crt and tls.key; empty: a self-signed certificate
+  issuerAccess: false        # for OIDC callers: ports 443, 6443 and 8443, and a service account
   settings: {}               # as in {gateway_timeout: 20s}
   service: {type: ClusterIP, annotations: {}}
 
@@ -81,3 +86,4 @@ toolbox:
 # A Secret with an actor's key as operator.pem, for the toolbox and `helm test`. A trial cluster
 # has its own.
 clientKeySecret: ""
+testResource: ""             # that `helm test` leases with this key; empty: helm-test/RELEASE

@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: 1532bcb098213902
+# Made from the chart by deploy/helm/generate. Digest: c7f5bb29dcebca8c
 ---
 # Source: apm2/templates/toolbox.yaml
 # A client inside the cluster. No validator's pod needs an operator's key.

@@ -3,7 +3,20 @@
 import json
 import time
 
-from rig.checks import attempt, check, expect, refuses, sh, time_restarts, use_files, wait_until
+from rig.checks import (
+    RELEASED,
+    RULES,
+    attempt,
+    await_rules,
+    check,
+    expect,
+    manual,
+    refuses,
+    sh,
+    time_restarts,
+    use_files,
+    wait_until,
+)
 from rig.pods import (
     TOOLBOX,
     await_health,
@@ -35,7 +48,8 @@ def values() -> None:
         "storage.sise=1Gi": "sise", "storage.size=20GB": "/storage/size",
         "validators=3": "/validators", "retention.keep=forever": "/retention/keep",
         "organisation.id=acme": "organisation.address", "settings.port=1": "sets port itself",
-        "resources.consensus.limits.memory=0.5Gi": "768Mi",
+        "resources.consensus.limits.memory=0.5Gi": "768Mi", "room=3GiB": "/room",
+        "room=1GiB,genesisConfigMap=ours": "--parameter room",
     }.items():
         refuses(f"{template} {wrong}", cause)
     expect("runAsUser" not in sh(f"{template} userId=null"), "the platform cannot choose the user")
@@ -50,6 +64,39 @@ def install() -> None:
     expect("took a lease" in sh(blocks("A trial cluster")[0]), "helm test took no lease")
     said = sh("kubectl label namespace apm2 pod-security.kubernetes.io/enforce=restricted 2>&1")
     expect("Warning" not in said, said)
+
+
+@check
+def install_released() -> None:
+    use_files(RELEASED)
+    sh(f"""kubectl config set-context --current --namespace apm2
+        helm install apm2 deploy/helm/apm2 --create-namespace --set image.tag={RELEASED} --wait""")
+
+
+@check
+def upgrade() -> None:
+    before = uids()
+    with client("apps"):
+        use_files("latest")
+        sh(f"{UPGRADE} --set image.tag=latest --wait --timeout 15m")
+    expect(not before & uids(), "an old pod runs")
+
+
+@check
+def new_rules() -> None:
+    """The last approval fails to submit the change, because a validator has no actor's key."""
+    await_rules("kubectl exec apm2-3 -- apm2", RULES - 1)
+    with client("apps"):
+        sh(f"""id=$(kubectl exec apm2-0 -- \
+                apm2 governance set-parameter rules_version={RULES} --json | jq -r .id)
+            for pod in apm2-{{0..2}}; do
+                kubectl exec $pod -- apm2 governance approve $id || true
+            done
+            kubectl exec $pod -- apm2 governance show $id --output /tmp/rules.json
+            kubectl exec $pod -- cat /tmp/rules.json |
+                {TOOLBOX} sh -c 'cat >rules.json && apm2 governance submit rules.json'""")
+        await_rules("kubectl exec apm2-3 -- apm2", RULES)
+    await_health()
 
 
 @check
@@ -259,6 +306,35 @@ def organisation() -> None:
         wait_until("the pod's end", lambda: not before & uids())
     finally:
         sh("kubectl config set-context --current --namespace apm2")
+
+
+@check
+def consortium() -> None:
+    """Each member has a namespace and a folder of its own, and passes on only public files."""
+    use_files("latest")
+    members = ["acme", "bolt", "core", "dyn"]
+    prepare, start, plan, submit = blocks("A consortium")
+    sh("mkdir -p public; cat >public/consortium.yaml",
+       manual("consortium.md", "5. Describe the members", "yaml")[0])
+    said = ""
+    try:
+        for typists, lines in [
+            (members, prepare.replace("$ME.example.net", "apm2-0.$ME.svc")),
+            (["acme"], manual("consortium.md", "2. Create genesis")[0]),
+            (members, manual("consortium.md", "3. Sign genesis")[0]),
+            (members, start),
+            (["acme"], plan),
+            (members[1:], manual("consortium.md", "Make a change")[1]),
+            (["acme"], submit),
+        ]:
+            for member in typists:
+                said = sh(f"""ME={member}; mkdir -p $ME; cd $ME; ln -sf ../deploy; cp ../public/* .
+                    kubectl config set-context --current --namespace $ME
+                    {lines} cp *.json *.pub ../public/""")
+    finally:
+        sh("kubectl config set-context --current --namespace apm2")
+    expect("took a lease" in said, "helm test took no lease")
+    sh("kubectl -n bolt exec apm2-0 -- apm2 namespace list | grep nobody")
 
 
 @check

@@ -17,7 +17,9 @@ ROOT = Path(__file__).resolve().parents[3]
 HERE = ROOT / "tests/deploy"
 CACHE = Path(os.environ.get("ENGINE_CACHE", ROOT / "build/engines")).resolve()
 CLIENT = (HERE / "rig/client.py").read_text()
-RELEASED = "0.2.0"
+RELEASED = "0.3.0"  # the release before this tree's version
+FAULTY = "0.2.0"  # its files have the faults that fails:CHECK has to find
+RULES = 5  # which RELEASED does not know
 HELPERS = ("anti-entropy", "schema-registry", "byzantine-monitor", "metrics-exporter")
 SERVICES = ("consensus", *HELPERS)
 NOT_RUN = 77
@@ -81,10 +83,10 @@ def wait_until(what: str, condition: str | Callable[[], object], seconds: int = 
         time.sleep(2)
 
 
-def manual(page: str, heading: str) -> list[str]:
+def manual(page: str, heading: str, language: str = "sh") -> list[str]:
     """The blocks of commands under this heading."""
     text = (ROOT / "docs" / page).read_text().split(f"# {heading}\n")[1].split("\n##")[0]
-    return re.findall(r"```sh\n(.*?)```", text, re.DOTALL)
+    return re.findall(rf"```{language}\n(.*?)```", text, re.DOTALL)
 
 
 def use_files(tag: str) -> None:
@@ -103,6 +105,12 @@ def judge_client(log: str) -> None:
     note(f"{found['writes']} writes, longest pause {found['pause']:.2f} s, "
          f"load average {os.getloadavg()[0]:.0f}")
     expect(found["writes"] > 0 and not found["lost"] and not found["errors"], f"client: {found}")
+
+
+def await_rules(apm2: str, rules: int) -> None:
+    """`apm2` runs the command on a validator."""
+    wait_until(f"rules {rules}", f"""{{ {apm2} consensus status --json || true; }} |
+        jq -en 'input.rules_version == {rules}'""")
 
 
 def time_restarts(restart: Callable[[str], object]) -> None:
@@ -143,7 +151,7 @@ def run_inside(names: list[str]) -> int:
 
 def start_engine(kind: str, folder: Path, builds_images: bool) -> None:
     builds = dict(re.findall(r"([^:=]+)=([^:]+)", os.environ.get("RELEASED_BUILDS", "")))
-    tars = {tag: CACHE / f"images/{tag}.tar" for tag in (RELEASED, "latest")}
+    tars = {tag: CACHE / f"images/{tag}.tar" for tag in (FAULTY, RELEASED, "latest")}
     for tag, tar in tars.items():
         if not tar.exists() or (builds_images and tag == "latest"):
             programs = ["--programs", f"{builds[tag]}/build"] if tag in builds else []

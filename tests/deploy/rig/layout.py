@@ -1,9 +1,10 @@
 """Checks of deploy/k8s/development, where each validator has a StatefulSet.
 
-They also run with the released files and images, and then type what that version's manual said.
+They also run with the files and images of 0.2.0, and then type what that version's manual said.
 """
 
 from rig.checks import (
+    FAULTY,
     RELEASED,
     ROOT,
     FaultError,
@@ -35,12 +36,14 @@ SHORT_DNS = "export DNS_SECONDS=10\n"  # this CoreDNS gives its answers five sec
 
 def use(tag: str) -> None:
     use_files(tag)
-    if tag == RELEASED:  # which has no toolbox, and does not fit two cores
+    if tag == FAULTY:  # which has no toolbox, and does not fit two cores
         sh(f"""cd deploy/k8s
             cp -r {ROOT}/deploy/k8s/toolbox .
             sed -i 's|prepare-client.*|sh, -c, "trap exit TERM; install -m 600 /genesis/* /keys/* \
                 /secure; sleep infinity \\& wait"]|' toolbox/toolbox.yaml
-            sed -i 's/cpu: 50m/cpu: 5m/' base/node.yaml
+            sed -i 's/cpu: 50m/cpu: 5m/' base/node.yaml""")
+    if tag != "latest":
+        sh(f"""cd deploy/k8s
             sed -i -E 's/(image: [a-z2-]+).*/\\1:{tag}/' {{base,gateway,toolbox}}/*.yaml""")
 
 
@@ -58,8 +61,8 @@ def layout_install() -> None:
 
 
 @check
-def layout_install_released() -> None:
-    install(RELEASED)
+def layout_install_faulty() -> None:
+    install(FAULTY)
 
 
 @check
@@ -84,7 +87,7 @@ def layout_downgrade() -> None:
 @check
 def layout_fits() -> None:
     """A quota stands for a host with two cores, whatever this one has."""
-    source = f"$ENGINE_CACHE/{RELEASED}" if version() == RELEASED else ROOT
+    source = f"$ENGINE_CACHE/{FAULTY}" if version() == FAULTY else ROOT
     sh(f"""kubectl create namespace small
         kubectl -n small create quota cores --hard requests.cpu=2
         kubectl -n small wait quota/cores --for jsonpath={{.status.hard}}
@@ -103,7 +106,7 @@ def layout_change() -> None:
     sh("""sed -i "/env: &settings/a\\            - {name: APM2_LEDGER_MIN_AGE, value: 2h}" \
         deploy/k8s/base/node.yaml""")
     with client("apm2"):
-        sh(INSTALL.splitlines()[0] if version() == RELEASED else SHORT_DNS + APPLY)
+        sh(INSTALL.splitlines()[0] if version() == FAULTY else SHORT_DNS + APPLY)
         wait_until("new pods", lambda: not before & uids())
         await_health()
 
@@ -122,7 +125,7 @@ def layout_wrong_change() -> None:
 def layout_restart() -> None:
     def restart(name: str) -> None:
         inside = f"kubectl exec n2-node-0 -c {name} --"
-        if version() == RELEASED:
+        if version() == FAULTY:
             attempt(f"{inside} sh -c 'kill 1'; sleep 2")
             wait_until(name, f"{inside} true")
         else:
@@ -134,7 +137,7 @@ def layout_restart() -> None:
 
 @check
 def layout_other_namespace() -> None:
-    if version() != RELEASED:
+    if version() != FAULTY:
         with client("apm2"):
             sh(SHORT_DNS + LENGTHEN)
     pod = start_pod("apps", "apm2", ["sleep", "infinity"])

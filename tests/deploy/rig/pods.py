@@ -168,8 +168,8 @@ def observability() -> None:
 
 @check
 def remove() -> None:
-    sh("""for namespace in apm2 acme; do
+    sh("""for namespace in apm2 acme bolt core dyn; do
             kubectl -n $namespace delete services,statefulsets,deployments --all
         done
         kubectl wait --for delete pod -A --selector app=apm2-node --timeout 5m
-        kubectl delete namespace apm2 apps acme --ignore-not-found --timeout 6m""")
+        kubectl delete namespace apm2 apps acme bolt core dyn --ignore-not-found --timeout 6m""")

@@ -9,6 +9,10 @@
 {{- end }}
 {{- end }}
 
+{{- if and .Values.room .Values.genesisConfigMap }}
+{{- fail "room counts only for a cluster that the chart founds: give `apm2 consensus genesis create` the option --parameter room=SIZE instead" }}
+{{- end }}
+
 {{- $ours := list "node" "address" "listen" "health_address" "run_dir" "data_dir" "key_file" "genesis" "database" "backup" "port" "ledger_retention" "ledger_archive" "gateway_listen" "gateway_callers" "gateway_tls_certificate" "gateway_tls_key" }}
 {{- range keys .Values.settings .Values.gateway.settings }}
 {{- if or (has . $ours) (hasSuffix "_port" .) }}

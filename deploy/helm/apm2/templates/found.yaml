@@ -6,6 +6,9 @@ containers:
   - name: found
     {{- include "apm2.container" (list . "apm2-toolbox" "others") | nindent 4 }}
     command: [found-cluster, {{ quote .Release.Name }}, {{ include "apm2.pods" . | replace " " ", " }}]
+    {{- with .Values.room }}
+    env: [{name: FOUNDING_ROOM, value: {{ quote . }}}]
+    {{- end }}
     volumeMounts: [{name: tmp, mountPath: /tmp}]
 volumes: [{name: tmp, emptyDir: {medium: Memory, sizeLimit: 16Mi}}]
 {{- end }}

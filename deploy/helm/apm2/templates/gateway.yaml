@@ -17,6 +17,11 @@ spec:
   selector: { {{- $selector -}} }
   ports: [{name: https, port: 2379}]
 ---
+# It has no role. Every service account may read the API server's signing keys.
+apiVersion: v1
+kind: ServiceAccount
+metadata: {{- $metadata }}
+---
 # `gateway-callers` in the toolbox fills it.
 apiVersion: v1
 kind: Secret
@@ -50,7 +55,8 @@ spec:
       annotations: {{ merge (dict "kubectl.kubernetes.io/default-container" "gateway" "apm2/settings" (include "apm2.settings" $settings)) .Values.podAnnotations | toJson }}
     spec:
       {{- include "apm2.pod" . | nindent 6 }}
-      automountServiceAccountToken: false
+      serviceAccountName: {{ if .Values.gateway.issuerAccess }}{{ $name }}{{ else }}default{{ end }}
+      automountServiceAccountToken: {{ .Values.gateway.issuerAccess | default false }}
       affinity:
         podAntiAffinity: {{- include "apm2.spread" (list . "gateway") | nindent 10 }}
       initContainers:
@@ -118,6 +124,9 @@ spec:
       from: [{podSelector: {}}, {namespaceSelector: {matchLabels: {apm2-monitoring: "true"}}}]
   egress:
     - ports: [{port: 9096}, {port: 9097}]
+    {{- if .Values.gateway.issuerAccess }}
+    - ports: [{port: 443}, {port: 6443}, {port: 8443}]
+    {{- end }}
     - ports: [{port: 53, protocol: UDP}, {port: 53}, {port: 5353, protocol: UDP}, {port: 5353}]
 {{- end }}
 {{- end }}

@@ -10,7 +10,7 @@ spec:
     - name: lease
       {{- include "apm2.container" (list . "apm2" "others") | nindent 6 }}
       {{- if include "apm2.clientKeys" . }}
-      command: [prepare-client, apm2, lease, hold, helm-test/{{ .Release.Name }}, --timeout, 2m, --, echo, took a lease]
+      command: [prepare-client, apm2, lease, hold, {{ .Values.testResource | default (print "helm-test/" .Release.Name) | quote }}, --timeout, 2m, --, echo, took a lease]
       {{- else }}
       command: [sh, -c, "echo 'a lease needs a key: set clientKeySecret'; exit 1"]
       {{- end }}
