@@ -2,7 +2,7 @@
 def median: sort | (.[(length - 1) / 2 | floor] + .[length / 2 | floor]) / 2;
 def by(f): group_by(f) | map({key: (.[0] | f), value: .}) | from_entries;
 def shown: if . == null then "-" else . * 100 | round / 100 | tostring end;
-def ratio($key): if .ours[$key] and .etcd[$key] then .ours[$key] / .etcd[$key] else null end;
+def ratio($key): if .ours[$key] and .etcd[$key] > 0 then .ours[$key] / .etcd[$key] else null end;
 def row($title; $key): select(.ours[$key] or .etcd[$key])
     | [$title, (.ours[$key], .etcd[$key], ratio($key) | shown)];
 
@@ -34,6 +34,34 @@ by(.system) | map_values(
     row("    beside 8 writers of 1 MiB"; "large_ms"),
     row("    the slowest"; "large_max_ms"),
     row("    those writes a second"; "large_per_s"),
-    row("Patroni's failover (ttl 30), s"; "failover_s")
+    row("the gateway's CPU of a get with a bearer token, us"; "bearer_get_us"),
+    row("  with an OIDC token, times that"; "oidc_get_ratio"),
+    row("  of /v1/caller with a bearer token, us"; "bearer_local_us"),
+    row("    with an OIDC token, times that"; "oidc_local_ratio"),
+    row("Patroni's failover (ttl 30), s"; "failover_s"),
+    (("100", "1024") as $mib | "store_\($mib) " as $store
+        | row("\($mib) MiB stored: CPU of a put, us"; $store + "put_us"),
+        row("  of a get"; $store + "get_us"),
+        row("  of a page of 500 keys"; $store + "page_us"),
+        row("  peak of a validator or member, MiB"; $store + "server_mib"),
+        row("  peak of the gateway, MiB"; $store + "gateway_mib"),
+        row("  the import, ms"; $store + "import_ms"),
+        row("    CPU of the command"; $store + "import_cpu_ms"),
+        row("    CPU of both clusters"; $store + "import_servers_ms"),
+        row("    peak of the command, MiB"; $store + "import_mib"),
+        row("  the gateway's start, ms"; $store + "start_ms"),
+        row("    its CPU"; $store + "start_cpu_ms"),
+        row("  saving the state, ms"; $store + "save_ms"),
+        row("    its CPU"; $store + "save_cpu_ms"),
+        row("    longest pause for the fork"; $store + "save_pause_ms"),
+        row("    longest time without a commit"; $store + "save_gap_ms")),
+    (("put", "get", "page") as $load
+        | map_values([.["store_\("100", "1024") \($load)_us"]] as [$small, $large]
+            | {growth: (if $small and $large then $large / $small else null end)})
+        | row("CPU of a \($load), 1024 MiB to 100 MiB"; "growth")),
+    row("10,000 leases and 20,000 watches: set up in ms"; "endurance begin_ms"),
+    row("  CPU, % of a core"; "endurance cpu_percent"),
+    row("  lost leases"; "endurance lost_leases"),
+    row("  lost watches"; "endurance lost_watches")
     | join("\t")
 end

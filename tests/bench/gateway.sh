@@ -4,6 +4,8 @@
 
 # shellcheck source=patroni.sh
 source "$root/tests/bench/patroni.sh"
+# shellcheck source=gateway_size.sh
+source "$root/tests/bench/gateway_size.sh"
 
 # Both run at once and use port 2379, so etcd gets the next network.
 declare -A net_of=([ours]=$net [etcd]=$(next_net))
@@ -57,13 +59,16 @@ grpc_measure() {
     done
 }
 
+etcd_go_build() {
+    go build -C "$root/tests/e2e/etcd/go" -buildvcs=false -o "$dir/etcd-go" && return
+    say "bench: no rows for gRPC: they need go in PATH (https://go.dev/dl)"
+    return 1
+}
+
 grpc_loads() {
     local load run limit
     is_wanted ours grpc || is_wanted etcd grpc || return 0
-    go build -C "$root/tests/e2e/etcd/go" -buildvcs=false -o "$dir/etcd-go" || {
-        say "bench: no rows for gRPC: they need go in PATH (https://go.dev/dl)"
-        return 0
-    }
+    etcd_go_build || return 0
     for limit in objects_max object_cells_max; do
         ! is_wanted ours grpc || "$build/services/cli/apm2" --cluster "$dir/c" governance \
             set-parameter "$limit=1048576" --yes --approve-with "$dir"/c/t0/t0-{1,2,3}.pem >&2
@@ -78,10 +83,20 @@ grpc_loads() {
     done
 }
 
+tokens_measure() {
+    local result
+    is_wanted ours tokens || return 0
+    "$root/scripts/packages" etcd-clients >&2
+    result=$(PYTHONPATH=$root/tests/e2e/etcd:$root/tests/e2e/python /usr/bin/python3 -B \
+        "$root/tests/bench/tokens.py" "$build/services/cli/apm2" "$dir/c" "${host_of[ours]}" \
+        "${pid_of[ours]}")
+    record ours tokens "$result"
+}
+
 gateway_measure() {
     local system phase run
     for system in ours etcd; do
-        for phase in "${phases[@]}"; do
+        for phase in "${small_phases[@]}"; do
             [[ -v host_of[$system] ]] || ! has_cell "$system" "$phase" || "gateway_begin_$system"
         done
     done
@@ -95,7 +110,9 @@ gateway_measure() {
         http_measure etcd busy "$seconds"
     done
     grpc_loads
+    tokens_measure
     patroni_failovers
+    size_phases
 }
 
 gateway() {

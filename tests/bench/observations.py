@@ -2,6 +2,7 @@
 
     observations.py APM2 CLUSTER PID removal N...          CPU of writing and removing N values
     observations.py APM2 CLUSTER PID bulk N                prints the CPU of a value in microseconds
+    observations.py APM2 CLUSTER PID joint RUNS            CPU in a joint and an ordinary namespace
     observations.py APM2 CLUSTER PID beside SECONDS LOAD...
 
 PID is the process from which all servers descend. Exits 1 if a call of the quiet tenant fails, or
@@ -59,19 +60,19 @@ def cpu_s():
     return below(ROOT_PID) / os.sysconf("SC_CLK_TCK")
 
 
-def send(seen, items, **options):
+def send(seen, items, size=BATCH, **options):
     """Returns the number of items."""
     items, n = iter(items), 0
-    while batch := list(itertools.islice(items, BATCH)):
+    while batch := list(itertools.islice(items, size)):
         seen.report(batch, timeout=PATIENCE_S, **options)
         n += len(batch)
     return n
 
 
-def await_all_nodes(seen, tenant, anchored):
+def await_all_nodes(seen, tenant, anchored, copies=0):
     """A last value follows the tenant's reports in its feeds. All nodes have to show it."""
     name, mark, end_s = f"{tenant}/mark", time.time_ns(), time.monotonic() + PATIENCE_S
-    seen.put(name, "Mark", mark, timeout=PATIENCE_S)
+    seen.put(name, "Mark", mark, timeout=PATIENCE_S, copies=copies)
     anchor_due_s = 0
     while time.monotonic() < end_s:
         shown = seen.get(name, "Mark", copies=4, timeout=PATIENCE_S)
@@ -97,11 +98,11 @@ def await_rest():
         time.sleep(0.5)
 
 
-def cost(seen, tenant, items):
+def cost(seen, tenant, items, **options):
     """The servers' CPU seconds until all nodes have merged the items, and have anchored them."""
     before_s = cpu_s()
-    send(seen, items)
-    await_all_nodes(seen, tenant, anchored=False)
+    send(seen, items, **options)
+    await_all_nodes(seen, tenant, anchored=False, copies=options.get("copies", 0))
     merged_s = cpu_s() - before_s
     await_all_nodes(seen, tenant, anchored=True)
     return merged_s, cpu_s() - before_s
@@ -157,6 +158,33 @@ def bulk(n):
         updates_s = cost(seen, "bulk", itertools.chain.from_iterable(steps))[1]
         new_s = cost(seen, "bulk", puts(f"bulk/{time.time_ns()}/", n // 5))[1]
     print(updates_s / n * 1e6, new_s / (n // 5) * 1e6)
+
+
+def joint(runs: str) -> None:
+    """The same loads take turns in kernel, and in a namespace that T0 has taken over."""
+    connect("member").close()
+    key = CLUSTER.parent / "member.pem"
+    approval = "--wait", "--approve-with", *sorted(CLUSTER.glob("t0/t0-?.pem"))
+    command("namespace", "create", "joint", "--grantee", CLUSTER / "operator.pem", *approval)
+    command("capability", "grant", "m", "--namespace=joint", "--grantee", key, "--right=observe/*")
+    hand_over = "--grantee=t0", "--keep-delegations", "--yes"
+    command("namespace", "replace-root", "joint", *hand_over, *approval)
+    loads = {
+        "updates in reports of 1,000": (list(puts("member/", BATCH)) * 50, {}),
+        "the same, given to one node": (list(puts("member/", BATCH)) * 50, {"copies": 1}),
+        "single updates": (list(puts("member/", BATCH)), {"size": 1}),
+        "single additions": (additions("member/sum", BATCH), {"size": 1}),
+    }
+    print(f"{'CPU of a value, anchored (us)':40} {'joint':>10} {'ordinary':>10} {'ratio':>10}")
+    for title, (items, options) in loads.items():
+        us = {"joint": 0.0, "kernel": 0.0}
+        for space in list(us) * int(runs):
+            with apm2.connect(CLUSTER / "genesis.json", key, namespace=space) as session:
+                await_all_nodes(session.observations, "member", anchored=True)
+                seconds = cost(session.observations, "member", items, **options)[1]
+            us[space] += seconds * 1e6 / len(items) / int(runs)
+        ratio = us["joint"] / us["kernel"]
+        print(f"{title:40} {us['joint']:10.1f} {us['kernel']:10.1f} {ratio:10.2f}", flush=True)
 
 
 # ---- loads: each prepares the ids below `own`, and returns its nth call, which counts items ----
@@ -295,4 +323,5 @@ def beside(seconds, *names):
 
 
 if __name__ == "__main__":
-    {"removal": removal, "bulk": bulk, "beside": beside}[sys.argv[4]](*sys.argv[5:])
+    phases = {"removal": removal, "bulk": bulk, "joint": joint, "beside": beside}
+    phases[sys.argv[4]](*sys.argv[5:])

@@ -112,6 +112,7 @@ observations() {
     done
     ((${#loads[@]} == 0)) || on_new_cluster measure beside "$seconds" "${loads[@]}"
     ! has_cell ours bulk || on_new_cluster bulk_beside_baseline
+    ! has_cell ours joint || on_new_cluster measure joint "$runs"
     ! has_cell ours nats || reports_to_nats
     ! has_cell ours growth || on_new_cluster reports_to_ours
     ! has_cell ours records || on_new_cluster records_of_nodes

@@ -451,11 +451,88 @@ PRICE_OF_CHANGE(RootSetChanged, "kernel", ROOT_SET_REPLACED, span_of(card, 32), 
                 UNAPPROVED(world))
 PRICE_OF_CHANGE(NamespaceCreated, "new", NOT_APPROVED, text("new"), actor_key(1), UNAPPROVED(world))
 PRICE_OF_CHANGE(NamespaceRootReplaced, "kernel", NOT_APPROVED, text("kernel"), text("root-a"),
-                actor_key(1), 1, UNAPPROVED(world))
+                actor_key(1), authority_root_changes(world->authority, text("kernel")) + 1,
+                UNAPPROVED(world))
 
 PRICE_OF_CHANGE(ObservationsAnchored, "kernel", NOT_APPROVED, .number = 1, .time_ms = 1,
                 .state = {{1}}, .manifest = {{1}}, .cut = span_of(card, sizeof(card)),
                 .signatures = approved_by_validators(n_validators / 2))
+
+/* ---- joint namespaces ---- */
+
+/* Gives both roots of kernel to T0, or back to their owners. */
+static void set_joint(struct world *world, bool is_joint)
+{
+    for (unsigned int i = 0; i < 2; i++) {
+        (void)world_bundle(world, CROWDED);
+        ADD(world, NamespaceRootReplaced, text("kernel"), text(i == 0 ? "root-a" : "root-b"),
+            is_joint ? joint_root_key : actor_key(i),
+            authority_root_changes(world->authority, text("kernel")) + 1, .keep_delegations = 1,
+            .expires_at_ms = world->time_ms + SOON_MS, .approvals = approved_by_t0(2));
+        world->next_set.b[0] = 1;
+        expect_all(world, "replacing a root", OUTCOME_APPLIED);
+    }
+}
+
+/* A tenant can repeat T0's approval with other events. */
+static void price_RootActsApproved(struct world *world)
+{
+    set_joint(world, true);
+    for (uint32_t i = 0; i < N; i++) {
+        (void)world_bundle(world, CROWDED);
+        ADD(world, RootActsApproved, text("kernel"),
+            authority_root_changes(world->authority, text("kernel")) + 1, {{1}},
+            world->time_ms + SOON_MS, approved_by_t0(3));
+    }
+    measure(world, "RootActsApproved", OUTCOME_ACTS_ALTERED);
+    set_joint(world, false);
+}
+
+PRICE_OF_CHANGE(MemberAssigned, "kernel", NO_RIGHT, text("usable"), text("acme"), actor_key(1))
+
+static void price_KeyEnrolled(struct world *world)
+{
+    (void)world_bundle(world, CROWDED);
+    for (uint32_t i = 0; i < N; i++)
+        ADD(world, KeyEnrolled, .capability_id = id_of(i), .subject = actor_key(150 + i),
+            .rights = crowded_rights(0), .resource_prefix = text(crowded_name("g", i)),
+            .member = text("acme"), .consent = {{1}});
+    measure(world, "KeyEnrolled", OUTCOME_APPLIED);
+    add_revocations(world);
+    expect_all(world, "revoking", OUTCOME_APPLIED);
+}
+
+/* A key's own rotation, in a world of its own whose namespace is full of policies that list it. */
+static void price_rotation_of_seats(void)
+{
+    struct world *world = world_new();
+    char definition[2048], retired[2100], prefix[16];
+    char *end =
+        stpcpy(definition,
+               "{'type':'a','states':{'p':{'lapse':{'after_ms':1,'to':'none'}},'q':{}},'steps':{"
+               "'a.A':{'to':'p'},'a.V':{'from':'p','to':'q','approval':{'denied':'none'}}},"
+               "'approvers':{'need':1,'keys':['");
+
+    for (uint32_t i = 0; i < DEFINITION_APPROVERS_MAX; i++) {
+        hex_encode(actor_key(i).b, sizeof(struct key), end);
+        end = stpcpy(end + strlen(end), i + 1 < DEFINITION_APPROVERS_MAX ? "','" : "']}}");
+    }
+    (void)snprintf(retired, sizeof(retired), "{'retired':true,%s", definition + 1);
+    for (uint32_t i = 0; i < 256; i++) {
+        (void)snprintf(prefix, sizeof(prefix), "%u/", i);
+        EXPECT(do_register(world, 0, prefix, definition), APPLIED);
+        (void)world_bundle(world, 1);
+        ADD(world, SchemaApproved, .resource = text(prefix), .digest = digest_of(retired),
+            .replaces = digest_of(definition));
+        expect_all(world, "consenting", OUTCOME_APPLIED);
+        EXPECT(DEFINE(world, prefix, retired), APPLIED);
+    }
+    for (uint32_t i = 0; i < PRICE_ROUNDS; i++) {
+        (void)world_bundle(world, i);
+        ADD(world, KeyRotated, actor_key(i + 2), .possession = {{1}});
+        measure(world, "KeyRotated, among 8,192 seats", OUTCOME_APPLIED);
+    }
+}
 
 /* ---- the table ---- */
 
@@ -488,6 +565,8 @@ START_TEST(each_row_has_its_outcome)
 {
     for (price_crowding = 0; price_crowding < CROWDING_END; price_crowding++)
         measure_all();
+    price_crowding = 0;
+    price_rotation_of_seats();
     double unit_us = slowest_us(&price_lines[0]) / PLAIN_UNITS;
     (void)printf("%-36s %9s %9s  %s\n", "event", "CPU (us)", "price", "CPU in units / price");
     for (const struct price_line *line = price_lines; line->name != NULL; line++)
