@@ -24,7 +24,9 @@ def psql(conninfo):
 
 
 def dump(conninfo):
-    text = execute([postgres_program("pg_dump"), "--no-owner", "--no-privileges", conninfo]).stdout
+    # The reserve is megabytes of random bytes, which PostgreSQL also drops after a crash.
+    options = "--no-owner", "--no-privileges", "--exclude-table-data=disk_reserve"
+    text = execute([postgres_program("pg_dump"), *options, conninfo]).stdout
     # These two lines hold a random key, and only recent versions of psql know them.
     guards = ("\\restrict ", "\\unrestrict ")
     return "".join(line for line in text.splitlines(True) if not line.startswith(guards))

@@ -22,6 +22,7 @@ class Fixture:
         self.made_s = about["made_s"]
         self.is_of_0_2 = name != DEVELOPMENT and is_of_0_2(name)
         self.is_of_0_3 = name != DEVELOPMENT and is_of_0_3(name)
+        self.is_of_0_4 = name != DEVELOPMENT and is_of_0_4(name)
 
     def unpack(self, into, folders=("cluster", "databases")):
         """The files belong to the caller, and only the caller can read them."""
@@ -59,6 +60,11 @@ def is_of_0_2(name):
 def is_of_0_3(name):
     """Whether its fixture is under rules 4."""
     return version_key(name) >= [0, 3, 0]
+
+
+def is_of_0_4(name):
+    """Whether its fixture is under rules 5."""
+    return version_key(name) >= [0, 4, 0]
 
 
 def pack(directory, archive_path):

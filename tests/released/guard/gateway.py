@@ -16,18 +16,20 @@ PORT, HEALTH_PORT = 2379, 9475
 class Gateway:
     """One gateway for the callers in the cluster's directory. It runs within a `with` block."""
 
-    def __init__(self, cluster, address, token):
+    def __init__(self, cluster, address, token, bound_to=None):
         self.cluster = cluster
         self.address = address
         self.token = token
+        self.bound_to = bound_to
         self.facts = set()
 
     def __enter__(self):
         work = self.cluster.work
+        host = f"{self.bound_to}@{self.address}" if self.bound_to else self.address
         (work.dir / "gateway.yaml").write_text(
             f"run_dir: {work.dir}/gateway\ngenesis: {self.cluster.genesis}\n"
             f"gateway_callers: {self.cluster.dir}/callers\nhealth_address: {self.address}\n"
-            f"gateway_listen: http://{self.address}:{PORT}\ngateway_timeout: {PATIENCE_S - 10}s\n"
+            f"gateway_listen: http://{host}:{PORT}\ngateway_timeout: {PATIENCE_S - 10}s\n"
         )
         argv = [self.cluster.build.program("gateway", "apm2-gateway"), "-c", "gateway.yaml"]
         with open(work.dir / "gateway.log", "a") as log:
@@ -44,7 +46,8 @@ class Gateway:
         connection = http.client.HTTPConnection(self.address, port, timeout=PATIENCE_S)
         try:
             method, text = ("GET", None) if body is None else ("POST", json.dumps(body))
-            connection.request(method, path, text, {"Authorization": f"Bearer {self.token}"})
+            headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
+            connection.request(method, path, text, headers)
             yield connection.getresponse()
         except (OSError, http.client.HTTPException) as error:
             raise Failure(f"the gateway's {path}: {error}") from None

@@ -200,7 +200,7 @@ def describe(name, function):
             print(f"python {name} has {p.name} at position {i}")
         if p.kind in (p.KEYWORD_ONLY, p.POSITIONAL_OR_KEYWORD):
             print(f"python {name} has keyword {p.name}")
-        if p.default is not p.empty:
+        if p.default is not p.empty and type(p.default) is not object:  # which shows its address
             print(f"python {name} has default {p.name}={p.default!r}")
 
 PROTOCOLS = "enter exit aenter aexit iter next aiter anext await len getitem contains".split()
@@ -209,8 +209,9 @@ things = {}
 for prefix, module in (("", apm2), ("aio.", apm2.aio), ("apm2_proof.", apm2_proof)):
     things |= {prefix + name: getattr(module, name) for name in module.__all__}
     if module is not apm2_proof:
-        objects = typing.get_type_hints(module.Session.objects.fget)["return"]
-        things[prefix + "Session.objects"] = typing.get_origin(objects)
+        for part in ("objects", "approvals", "observations"):
+            kind = typing.get_type_hints(getattr(module.Session, part).fget)["return"]
+            things[f"{prefix}Session.{part}"] = typing.get_origin(kind) or kind
 
 for name, thing in things.items():
     print(f"python {name}")

@@ -12,16 +12,7 @@ from pathlib import Path
 import interface
 import run
 from clusters import DevCluster, dump, psql
-from fixtures import (
-    DEVELOPMENT,
-    FIXTURES,
-    Fixture,
-    is_of_0_2,
-    is_of_0_3,
-    pack,
-    releases,
-    version_key,
-)
+from fixtures import DEVELOPMENT, FIXTURES, Fixture, pack, releases, version_key
 from harness import PROGRAMS, Build, Report, Workspace, execute, expect, wait_until
 from openapi import api_facts
 from scenario import NODES, Scenario
@@ -112,7 +103,7 @@ def expect_no_paths(contents, *paths):
 def steady_facts(build, name):
     """The facts of the scenario that every one of several readings shows."""
     with Workspace() as work:
-        scenario = Scenario(DevCluster(work, build), is_of_0_2(name), is_of_0_3(name))
+        scenario = Scenario(DevCluster(work, build), name)
         scenario.play()
         played = scenario.facts - scenario.read_facts
         readings = []
@@ -142,8 +133,8 @@ def make_release(report, name, build):
             facts = build_facts(work, build, contents / "libapm2.abi")
         with report.step("the cluster is made"), Workspace() as other:
             cluster = DevCluster(other, build, [f"127.0.{200 + len(earlier)}"])
-            scenario = Scenario(cluster, is_of_0_2(name), is_of_0_3(name))
-            scenario.play(lambda: make_evidence(cluster))
+            scenario = Scenario(cluster, name)
+            scenario.play(lambda: make_evidence(cluster), is_for_fixture=True)
             stopped = crash_after_a_grant(cluster)
             try:
                 collect(cluster, NODES, contents)

@@ -12,11 +12,19 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import imported
 from clusters import Cluster, DevCluster, RestoredCluster, psql
 from fixtures import releases, version_key
 from harness import ROOT, TODAY, Build, Report, Workspace, execute, expect, wait_until
 from long_life import check_long_life
-from new_cluster import expect_defaults, expect_epoch, expect_node_refuses, remote, verify_proofs
+from new_cluster import (
+    expect_defaults,
+    expect_epoch,
+    expect_node_refuses,
+    meet_groups,
+    remote,
+    verify_proofs,
+)
 from programs import run_c, run_python
 from recovered import check_recovery
 from scenario_0_2 import ORDER
@@ -261,7 +269,7 @@ def check_release(report, fixture):
         use_old_programs(report, f"{name} under rules 3", old, cluster)
         with report.check(f"{name} under rules 3: the old command meets a queue"):
             meet_a_queue(old, cluster)
-        for rules in (4, 5):
+        for rules in (5,) if fixture.is_of_0_4 else (4, 5):
             with report.step(f"{name}: the cluster moves to rules {rules}"):
                 move_to_rules(cluster, rules)
             use_old_programs(report, f"{name} under rules {rules}", old, cluster)
@@ -274,6 +282,23 @@ def check_release(report, fixture):
                 cluster.verify_chain(node, height)
 
 
+def found_cluster(work, fixture, *options):
+    """A new cluster of today's build, with the files that the release's programs need."""
+    cluster = DevCluster(work, TODAY)
+    del cluster.env["APM2_PASSPHRASE_FILE"]
+    cluster.run("dev", "up", "--dir", cluster.dir, "--net", cluster.net, *options)
+    cluster.run("key", "new", "--output", cluster.dir / "team.pem")
+    (cluster.dir / "passphrase").write_text("for new keys")
+    fixture.unpack(work.dir, ["programs"])
+    return cluster
+
+
+def register_orders(cluster):
+    definition = cluster.work.dir / "order.json"
+    definition.write_text(json.dumps(ORDER))
+    cluster.run("schema", "register", definition, "--prefix", "orders/")
+
+
 def check_new_cluster(report, fixture):
     label, nodes = f"{fixture.name} on a new cluster", ["n1", "n2", "n3", "n4"]
     ignores_start_entries = version_key(fixture.name) <= [0, 3, 0]
@@ -281,21 +306,14 @@ def check_new_cluster(report, fixture):
         release = build_release(fixture)
     with Workspace() as work:
         with report.step(f"{label}: it starts"):
-            cluster = DevCluster(work, TODAY)
-            del cluster.env["APM2_PASSPHRASE_FILE"]
-            cluster.run("dev", "up", "--dir", cluster.dir, "--net", cluster.net)
-            cluster.run("key", "new", "--output", cluster.dir / "team.pem")
-            (cluster.dir / "passphrase").write_text("for new keys")
-            fixture.unpack(work.dir, ["programs"])
+            cluster = found_cluster(work, fixture)
         with report.check(f"{label}: the newest rules and defaults are in force"):
             expect_defaults(cluster, 5)
         if fixture.is_of_0_3:
             with report.check(f"{label}: the old command reports before the first block"):
                 remote(cluster, release).run("observe", "put", "1", "--kind", "note", "--id", "a")
         with report.step(f"{label}: it gets the type that the old programs use"):
-            definition = work.dir / "order.json"
-            definition.write_text(json.dumps(ORDER))
-            cluster.run("schema", "register", definition, "--prefix", "orders/")
+            register_orders(cluster)
         if ignores_start_entries:
             with report.check(f"{label}: the old node refuses it"):
                 expect_node_refuses(cluster, release)
@@ -308,6 +326,9 @@ def check_new_cluster(report, fixture):
             with report.check(f"{label}: the old command checks the schemas of genesis"):
                 listed = remote(cluster, release).ask("schema", "list")["schemas"]
                 expect("LeaseAwaited" in [row["type"] for row in listed], f"it lists {listed}")
+        if fixture.name == "0.3.0":
+            with report.check(f"{label}: the old command meets groups of approvers"):
+                meet_groups(cluster, release)
         with report.check(f"{label}: the nodes replay and verify the ledger"):
             cluster.run("dev", "down", "--dir", cluster.dir)
             cluster.run("dev", "up", "--dir", cluster.dir)
@@ -315,6 +336,71 @@ def check_new_cluster(report, fixture):
             expect_epoch(cluster, 2 if ignores_start_entries else 1)
             for node in nodes:
                 cluster.verify_chain(node, height)
+
+
+def check_imported_cluster(report, fixture):
+    label = f"{fixture.name} with room and raised revisions"
+    with report.step(f"{fixture.name}: is built"):
+        release = build_release(fixture)
+    with Workspace() as work:
+        with report.step(f"{label}: it starts"):
+            cluster = found_cluster(work, fixture, "--parameter", "room=1GiB")
+            register_orders(cluster)
+        use_old_programs(report, f"{fixture.name} with room", Cluster(work, release), cluster)
+        with report.step(f"{label}: T0 raises them"):
+            old = remote(cluster, release)
+            cursor = imported.take_cursor(old) if fixture.is_of_0_2 else None
+            said = imported.raise_revisions(cluster)
+        with report.check(f"{label}: the operator is warned"):
+            expect("0.3.0" in said, f"the command says: {said}")
+        # It proves a record by its token, which also fails after any release's own recovery.
+        (work.dir / "programs/calls.py").unlink(missing_ok=True)
+        use_old_programs(report, label, Cluster(work, release), cluster)
+        if not fixture.is_of_0_2:
+            return
+        with report.check(f"{label}: watches continue"):
+            imported.continue_watches(old, cluster, cursor)
+        with report.check(f"{label}: a history's record is found and proved"):
+            imported.prove_a_listed_record(old)
+        with report.check(f"{label}: a request is approved"):
+            imported.approve(old, cluster)
+        with report.check(f"{label}: the old gateway"):
+            imported.use_old_gateway(cluster, release)
+        for age, build in ("old", release), ("new", TODAY):
+            with imported.bound_gateway(cluster, build, age) as gateway:
+                with report.check(f"{label}: the {age} gateway is healthy with a full quota"):
+                    imported.stay_healthy_when_full(gateway)
+                with report.check(f"{label}: the {age} gateway lets its bound caller in"):
+                    imported.go_on_with_an_outdated_token(gateway)
+
+
+def check_joint_cluster(report, fixture):
+    with report.step(f"{fixture.name}: is built"):
+        release = build_release(fixture)
+    with Workspace() as work, report.check(f"{fixture.name}: takes leases in joint namespaces"):
+        cluster = DevCluster(work, TODAY)
+        del cluster.env["APM2_PASSPHRASE_FILE"]
+        cluster.run("dev", "up", "--joint", "--dir", cluster.dir, "--net", cluster.net)
+        member, file = cluster.operator, work.dir / "consortium.json"
+        approval = "--approve-with", *cluster.t0
+        cluster.run("key", "new", "--output", member)
+        grant = {"prefix": "locks/", "rights": "lease/*"}
+        described = {"members": {"acme": str(member)}, "shared": grant}
+        old = remote(cluster, release)
+        for space in ("kernel", "later"):
+            if space != "kernel":
+                create = "namespace", "create", space, "--grantee", "t0"
+                cluster.run(*create, "--key", member, *approval)
+            file.write_text(json.dumps({"namespace": space, **described}))
+            cluster.run("namespace", "plan", file, *approval)
+            there = "locks/a", "--namespace", space
+            old.run("lease", "issue", *there, "--holder", "old", "--ttl", "1h")
+            old.run("lease", "renew", *there, "--ttl", "2h")
+            expect(old.lease(*there)["holder"] == "old", "another holder has the lease")
+            old.run("lease", "release", *there)
+            old.run("lease", "hold", *there, "--", "true")
+            rows = old.ask("capability", "list", "--namespace", space)["capabilities"]
+            expect(len(rows) == 2, f"the capabilities are {rows}")
 
 
 def check_old_client_after_recovery(report, fixture):
@@ -348,7 +434,10 @@ def main():
     for name in names:
         report.part(check_release, known[name])
         report.part(check_new_cluster, known[name])
+        report.part(check_joint_cluster, known[name])
         report.part(check_old_client_after_recovery, known[name])
+        if not known[name].is_of_0_4:
+            report.part(check_imported_cluster, known[name])
         if name == "0.3.0":
             report.part(check_stalled_upgrade, known[name])
         if not known[name].is_of_0_2:  # later fixtures are pruned already

@@ -86,19 +86,53 @@ def verify_proofs(cluster, release, fixture, rules=5):
     token = cluster.ask("lease", "issue", name, "--holder", "a", "--ttl", "1h")["token"]
     claims = [
         ["--lease", name],
-        ["--seq", token, "--content"],
+        ["--seq", cluster.ask("event", "get", "--token", token)["seq"], "--content"],
         ["--object", request, "--without-voters"],
     ]
     if fixture.is_of_0_3:
         claims.append(["--object", request])
         observe_for_proofs(cluster, approver, rules)
         claims.append(["--observation", "audited"])
+    if fixture.is_of_0_4:
+        claims.append(["--lease", name, "--party"])
+        claims.append(["--observation", "audited", "--kind=counter:n", "--complete"])
     for claim in claims:
         cluster.run("proof", "get", *claim, "--output", proof)
         for verifier in ([release.apm2, "proof", "verify"], [sys.executable, "-m", "apm2_proof"]):
             argv = [*verifier, proof, "--genesis", cluster.genesis]
             said = work.run(argv, python_environment(release)).stdout
             expect(said.startswith("valid:"), f"{claim}: {said}")
+
+
+def meet_groups(cluster, release):
+    """The release's command passes over a policy that has or has had groups, and uses another."""
+    old, folder = remote(cluster, release), Path(tempfile.mkdtemp(dir=cluster.work.dir))
+    ann, bob, cat = keys = [folder / f"{name}.pem" for name in ("ann", "bob", "cat")]
+    for key in keys:
+        cluster.run("key", "new", "--output", key)
+    plain = "--need=1", f"--approver={ann}"
+    groups = "--group=a", f"--approver={ann}", f"--approver={bob}", "--group=c", f"--approver={cat}"
+    cluster.run("approval", "policy", "grouped", "--need=2", *groups)
+    old.run("approval", "policy", "plain", *plain)
+    for client, request in (cluster, "grouped/1"), (old, "plain/1"):
+        client.run("object", "step", request, "AdjudicationRequested", '{"action": {}}')
+        client.run("approval", "approve", request, "--yes", "--key", ann)
+    cluster.run("approval", "approve", "grouped/1", "--yes", "--key", bob, code=1)
+    proof = old.run("proof", "get", "--object=grouped/1", "--output", folder / "proof.json").stdout
+    expect("state pending" in proof and "1 of 2 approvals" in proof, proof)
+
+    def expect_lists():
+        for word, member in ("policy", "policies"), ("list", "approvals"):
+            names = [row["policy"] for row in old.ask("approval", word)[member]]
+            expect("plain" in names and "grouped" not in names, f"its {member} are {names}")
+        types = old.run("schema", "list").stdout
+        expect("plain/" in types and "grouped/" in types, types)
+
+    expect_lists()
+    for key in bob, cat:
+        cluster.run("approval", "approve-policy", "grouped", *plain, "--key", key)
+    cluster.run("approval", "policy", "grouped", *plain)
+    expect_lists()
 
 
 def expect_node_refuses(cluster, release):

@@ -26,7 +26,7 @@ MAY_GROW = """
   has_data_member_inserted_at = end
   has_size_change = yes
 [suppress_type]
-  name_regexp = ^apm2_(report|observe_query)$
+  name_regexp = ^apm2_(report|observe_query|cleanup)$
   has_data_member_inserted_at = end
   has_size_change = yes
 """
@@ -76,7 +76,7 @@ def check_programs(report, build, fixtures):
     with Workspace() as work:
         with report.step("the scenario plays on a new cluster"):
             cluster = DevCluster(work, build)
-            scenario = Scenario(cluster, fixtures[-1].is_of_0_2, fixtures[-1].is_of_0_3)
+            scenario = Scenario(cluster, fixtures[-1].name)
             scenario.play()
 
         def are_kept(facts):

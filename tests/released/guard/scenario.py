@@ -9,6 +9,8 @@ import re
 
 import scenario_0_2
 import scenario_0_3
+import scenario_0_4
+from fixtures import is_of_0_2, is_of_0_3, is_of_0_4
 from harness import TODAY, expect, json_documents, wait_until
 from interface import json_facts, route_facts
 from programs import run_python_code
@@ -67,12 +69,14 @@ UNSTEADY = re.compile(
 
 
 class Scenario:
-    """`is_of_0_2` and `is_of_0_3` add the steps that only these and later releases can play."""
+    """It has the steps that the release `version` can play."""
 
-    def __init__(self, cluster, is_of_0_2, is_of_0_3):
+    def __init__(self, cluster, version):
         self.cluster = cluster
-        self.is_of_0_2 = is_of_0_2
-        self.is_of_0_3 = is_of_0_3
+        self.version = version
+        self.is_of_0_2 = is_of_0_2(version)
+        self.is_of_0_3 = is_of_0_3(version)
+        self.is_of_0_4 = is_of_0_4(version)
         self.facts = set()
         self.read_facts = set()  # of the last read()
 
@@ -101,7 +105,7 @@ class Scenario:
     def path(self, name):
         return self.cluster.dir / name
 
-    def play(self, while_n4_is_down=lambda: None):
+    def play(self, while_n4_is_down=lambda: None, is_for_fixture=False):
         if self.is_of_0_2:
             self.cluster.env |= scenario_0_2.SETTINGS
         if self.cluster.build is TODAY or self.is_of_0_3:  # its pruned node is to stay so
@@ -120,6 +124,10 @@ class Scenario:
             scenario_0_2.play(self, NODES)
         if self.is_of_0_3:
             scenario_0_3.play(self)
+        if self.is_of_0_4:
+            scenario_0_4.play(self)
+        if self.is_of_0_4 and is_for_fixture:
+            scenario_0_4.raise_revisions(self)
         if self.is_of_0_2:
             scenario_0_2.pruning(self)
         self.files()
@@ -260,9 +268,10 @@ class Scenario:
 
     def read(self):
         """Changes nothing, so it can be repeated until every field has been seen."""
-        reader = Scenario(self.cluster, self.is_of_0_2, self.is_of_0_3)
+        reader = Scenario(self.cluster, self.version)
         lines = READS + (scenario_0_2.READS if self.is_of_0_2 else [])
-        for line in lines + (scenario_0_3.READS if self.is_of_0_3 else []):
+        lines += scenario_0_3.READS if self.is_of_0_3 else []
+        for line in lines + (scenario_0_4.READS if self.is_of_0_4 else []):
             # The last 20 records need not be of all kinds.
             reader.type(line, *(["--lines", "1000"] if line == "ledger tail" else []), code=None)
         facts = reader.facts | route_facts(f"{self.cluster.net}.1")

@@ -6,6 +6,7 @@ import shutil
 
 import stored_0_2
 import stored_0_3
+import stored_0_4
 from clusters import RestoredCluster
 from harness import Failure, Workspace, expect, wait_until
 from refusals import check_refusals
@@ -56,6 +57,7 @@ class Opening:
         self.cluster = RestoredCluster(work, build, fixture)
         self.is_of_0_2 = fixture.is_of_0_2
         self.is_of_0_3 = fixture.is_of_0_3
+        self.is_of_0_4 = fixture.is_of_0_4
         # The release's answers are those of a node that stays pruned.
         settings = work.env if fixture.is_of_0_3 else self.cluster.env_of_today
         settings["APM2_LEDGER_REFILL"] = "false"
@@ -76,6 +78,7 @@ class Opening:
                 "ledger verify-chain cluster/backup.db",
                 *(stored_0_2.FILE_QUESTIONS if self.is_of_0_2 else []),
                 *(stored_0_3.FILE_QUESTIONS if self.is_of_0_3 else []),
+                *(stored_0_4.FILE_QUESTIONS if self.is_of_0_4 else []),
             ]
         )
 
@@ -144,6 +147,7 @@ class Opening:
             "schema list",
             *stored_0_2.CLUSTER_QUESTIONS,
             *stored_0_3.CLUSTER_QUESTIONS,
+            *stored_0_4.CLUSTER_QUESTIONS,
         ]
         for space in self.ask("namespace list --node n1")["namespaces"]:
             where = f"--namespace {space['name']}"
@@ -242,7 +246,8 @@ def check_release(report, build, fixture, only_replays=False):
                 lambda: compare(released["cluster"], opening.answers(released["cluster"])), 5
             )
         checks = stored_0_2.CHECKS if fixture.is_of_0_2 else {}
-        for title, check in (checks | (stored_0_3.CHECKS if fixture.is_of_0_3 else {})).items():
+        checks = checks | (stored_0_3.CHECKS if fixture.is_of_0_3 else {})
+        for title, check in (checks | (stored_0_4.CHECKS if fixture.is_of_0_4 else {})).items():
             with report.check(f"{name}: {title}"):
                 check(cluster)
         with report.check(f"{name}: its records have proofs"):
@@ -273,7 +278,7 @@ def record_answers(build, fixture):
         opening.start_the_others()
         granted = opening.cluster.lease(JOURNAL_LEASE)["token"]
         stored = max(answer["blocks"] for answer in answers["databases"].values())
-        if opening.ask(f"event get --seq {granted}")["height"] <= stored:
+        if opening.ask(f"event get --token {granted}")["height"] <= stored:
             raise Failure("a database has the grant that only the journals should have")
         answers["cluster"] = {q: without_heights(opening.ask(q)) for q in opening.questions()}
         return answers

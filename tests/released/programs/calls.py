@@ -40,7 +40,7 @@ def use_objects(objects, lease):
 
 def use_proofs(session, lease):
     record = session.ask("event_get", namespace="kernel", seq=lease.token)
-    for proof in (session.prove_record(lease.token), session.prove_bundle(record["bundle"])):
+    for proof in (session.prove_record(record["seq"]), session.prove_bundle(record["bundle"])):
         assert apm2_proof.verify(proof, genesis, min_epoch=1)["sentence"]
     try:
         apm2_proof.verify(session.prove_lease(resource, "n"), genesis, nonce="other")
@@ -64,7 +64,8 @@ with apm2.connect(ttl="10m", namespace="kernel", confirmed=True) as session:
         assert [watch.next(timeout=60)["holder"] for _ in range(2)] == ["first", None]
     assert "LeaseReleased" in [record["type"] for record in session.history(resource)]
     with session.records(lease.token, follow=False) as records:
-        assert next(iter(records))["seq"] == lease.token
+        granted = session.ask("event_get", namespace="kernel", token=lease.token)
+        assert next(iter(records))["seq"] == granted["seq"]
 
     election = session.election(resource, holder="candidate")
     assert isinstance(election, apm2.Election) and election.leader() is None

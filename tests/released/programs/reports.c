@@ -42,6 +42,11 @@ int main(int argc, char **argv)
     EXPECT(apm2_observe_file(session, &query, &file, &size, &why));
     EXPECT(size == 4 && memcmp(file, "text", size) == 0);
     EXPECT(apm2_observe_put(session, argv[4], "Progress", "0.5", &why) > 0);
+    EXPECT(apm2_observe_subtract(session, argv[4], "counter:rows", 2, &why) > 0);
+    const struct apm2_cleanup cleanup = {.size = sizeof(cleanup), .prefix = argv[4], .kind = "Log"};
+    free(json);
+    EXPECT(apm2_observe_cleanup(session, &cleanup, &json, &why));
+    EXPECT(strstr(json, "\"Log\"") != NULL);
     EXPECT(apm2_observe_remove(session, argv[4], NULL, &why) > 1);
     free(json);
     free(file);
