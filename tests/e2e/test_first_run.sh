@@ -17,14 +17,18 @@ assert_story() { # FILE
     (($(wc -l <"$1") <= lines_max)) || fail "$1 has $(wc -l <"$1") lines"
     lacks -iE 'critical|degraded|failed|UNNAMED' "$1" || fail "$1 looks like a failure"
     for text in 'Building ... done' 'Starting the cluster ... done' LEASE_CONFLICT 'is over' \
+        'form a consortium' LEASE_NOT_HOLDER 'valid: .* held by bolt' \
         'kill -9' 'the new leader is' 'ok: [0-9]* blocks' 'All 4 nodes are healthy'; do
         [[ $(grep -c "$text" "$1") == 1 ]] || fail "$1 does not say \"$text\" once"
     done
 }
 
 assert_in_order() {
-    local node
-    [[ $(apm2 lease list | wc -l) == 1 ]] || fail "leases are left: $(apm2 lease list | head -n 3)"
+    local node namespace
+    for namespace in kernel first-run; do
+        must apm2 lease list --namespace "$namespace"
+        [[ $(wc -l <said) == 1 ]] || fail "leases are left: $(head -n 3 said)"
+    done
     for node in "${NODES[@]}"; do
         wait_until 30 "$node calls the cluster healthy" has_no_complaint "$node"
     done
@@ -42,6 +46,8 @@ grep -q 'is not three numbers of a loopback address' failure || fail "a failure 
 assert_story first
 lacks '[[:cntrl:]]' first || fail "control characters in a file"
 assert_in_order
+must apm2 namespace list
+grep -q '^first-run .* nobody' said || fail "a single key rules the demo's namespace: $(<said)"
 
 # The printed lines are all that a shell needs.
 env -i PATH=/usr/bin:/bin PYTHONDONTWRITEBYTECODE=1 bash -ec "$(grep '^ *export ' first)

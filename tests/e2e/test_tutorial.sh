@@ -31,25 +31,27 @@ as_user() {
         PATH=/usr/local/bin:/usr/bin:/bin PYTHONDONTWRITEBYTECODE=1 "$@"
 }
 
-# The page's cluster would use the default addresses, which belong to no test. So it is created on
-# this test's addresses beforehand, and stopped: the page has to start it.
 at_exit as_user "$APM2_BIN" dev down
-must as_user "$APM2_BIN" dev up --net "$E2E_NET"
-must as_user "$APM2_BIN" dev down
 
-blocks bash >"$WORK/page"
+# The page's cluster would use the default addresses, which belong to no test.
+blocks bash | sed "s|^\./scripts/run .*|& --net $E2E_NET|" >"$WORK/page"
+grep -q -- '--net' "$WORK/page" || fail "the page does not begin with scripts/run"
 (cd "$root" && as_user bash -euo pipefail "$WORK/page") </dev/null >"$WORK/output" 2>&1 ||
     fail "a command of the page failed: $(tail -n 3 "$WORK/output")"
 
 without_numbers <"$WORK/output" >"$WORK/pattern"
+# In the page's output, " ... " stands for a part of a long line.
 while IFS= read -r line; do
-    grep -qxF "$(without_numbers <<<"$line")" "$WORK/pattern" ||
+    grep -qx -- "$(without_numbers <<<"$line" |
+        sed -E 's/[][\\.*^$]/\\&/g; s/ (\\\.){3}( |$)/.*/g')" "$WORK/pattern" ||
         fail "the page shows, but nothing printed: $line"
 done < <(blocks text)
 [[ $(grep '^exit code' "$WORK/output") == "$(blocks text | grep '^exit code')" ]] ||
     fail "other exit codes than the page shows: $(grep '^exit code' "$WORK/output" | paste -sd ' ')"
-[[ $(cat "$home"/tmp/*/reports/today) == 'written by the second holder' ]] ||
+[[ $(cat "$home"/tmp/*/reports/today) == 'written by bolt' ]] ||
     fail "the fenced directory does not hold the second holder's write"
+grep -qx 'next: apm2 lease get --namespace port locks/crane' "$WORK/output" ||
+    fail "the hint after a conflict is about another namespace"
 
 # Every process of the cluster inherited this HOME. PostgreSQL overwrites its environment, but
 # names its directory.
