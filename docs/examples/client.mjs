@@ -4,6 +4,9 @@
 // need one.
 
 import { randomUUID } from "node:crypto";
+import http from "node:http";
+import https from "node:https";
+import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const gateways = process.env.APM2_GATEWAYS.split(",");
@@ -28,11 +31,16 @@ export class Refusal extends Error {
   }
 }
 
-async function request(gateway, path, options) {
-  const response = await fetch(`${gateways[gateway]}/v1/${path}`, options);
-  if (response.ok) return response;
-  const failure = await response.json();
-  if (response.status === 429 || response.status >= 500) throw new Error(failure.message);
+// This avoids fetch(), which in Node.js 18 can ignore its signal after a garbage collection.
+async function request(gateway, path, { body, ...options }) {
+  const url = new URL(`${gateways[gateway]}/v1/${path}`);
+  const transport = url.protocol === "https:" ? https : http;
+  const response = await new Promise((resolve, reject) => {
+    transport.request(url, options, resolve).on("error", reject).end(body);
+  });
+  if (response.statusCode < 300) return response;
+  const failure = await json(response);
+  if (response.statusCode === 429 || response.statusCode >= 500) throw new Error(failure.message);
   throw new Refusal(failure);
 }
 
@@ -60,7 +68,8 @@ export function post(path, input, deadline) {
       askNextIn(HEDGE_MS);
       try {
         const response = await request(gateway, path, { ...options, signal: controller.signal });
-        resolve(await response.json());
+        resolve(await json(response));
+        open.delete(controller); // its connection can serve the next request
         preferred = gateway;
       } catch (error) {
         if (error instanceof Refusal) return reject(error);
@@ -97,9 +106,9 @@ async function* linesOf(gateway, path) {
   try {
     const options = { headers: credentials, signal: controller.signal };
     const response = await unlessSilent(request(gateway, path, options));
-    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    const chunks = response.setEncoding("utf8")[Symbol.asyncIterator]();
     for (let rest = ""; ; ) {
-      const { done, value } = await unlessSilent(reader.read());
+      const { done, value } = await unlessSilent(chunks.next());
       if (done) return;
       const lines = (rest + value).split("\n");
       rest = lines.pop();

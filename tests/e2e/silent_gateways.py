@@ -16,6 +16,8 @@ import urllib.request
 
 LEADER, NODE, EXAMPLES, FIRST, SECOND, *TOKENS = sys.argv[1:]
 RESOURCE = "jobs/scheduler"
+# A request has to remain abortable after a garbage collection, which a short run seldom sees.
+NODE_WITH_GC = [NODE, "--expose-gc", "--import=data:text/javascript,setInterval(gc,1500).unref()"]
 
 
 class Proxy:
@@ -89,7 +91,7 @@ async def leads(token, command, proxy, blocked_ms=0):
 
 
 async def follows(token, proxy):
-    async with running([NODE, f"{EXAMPLES}/follow.mjs"], token, proxy) as process:
+    async with running([*NODE_WITH_GC, f"{EXAMPLES}/follow.mjs"], token, proxy) as process:
         assert await process.stdout.readline() == b"nobody leads\n"
         for name in "ann", "bob", "cyd":
             await post(token, "objects/put", name=RESOURCE, value=name)
@@ -98,7 +100,7 @@ async def follows(token, proxy):
 
 
 def cases():
-    for name, command in ("go", [LEADER]), ("js", [NODE, f"{EXAMPLES}/leader.mjs"]):
+    for name, command in ("go", [LEADER]), ("js", [*NODE_WITH_GC, f"{EXAMPLES}/leader.mjs"]):
         yield f"{name}, silent from the start", leads, command, Proxy(b"")
         yield f"{name}, silent within an answer", leads, command, Proxy(b"objects/put", cuts=True)
         yield f"{name}, silent in a long wait", leads, command, Proxy(b"left_ms"), 25000
