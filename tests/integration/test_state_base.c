@@ -130,10 +130,10 @@ START_TEST(one_base_is_whole_at_each_step_and_through_lost_connections)
         if (i % 3 == 2)
             pg_end_sessions(&pg, "apm2-consensus/n1");
         (void)step();
-        ck_assert_int_ge(base_height(), (long)states.base_height);
+        ck_assert_int_ge(base_height(), (long)states.book.base_height);
         ck_assert_int_eq(number(BASE_PIECES_SQL), N_PIECES);
     }
-    ck_assert(states.base_height == 4 && base_height() == 4);
+    ck_assert(states.book.base_height == 4 && base_height() == 4);
     ck_assert_int_eq(number("SELECT count(*) FROM state_piece"), N_PIECES);
     ck_assert_int_eq(base_copy_begin(&states, 2), APM_ERR_NOT_FOUND);
 }
@@ -157,7 +157,7 @@ START_TEST(a_base_needs_a_certificate_its_block_and_right_pieces)
     ck_assert_int_eq(base_copy_begin(&states, 3), APM_OK);
     while (base_is_copying(&states))
         (void)step();
-    ck_assert(states.base_height == 2 && base_height() == 2);
+    ck_assert(states.book.base_height == 2 && base_height() == 2);
     ck_assert_int_eq(number("SELECT count(*) FROM state_piece"), N_PIECES);
     ck_assert_uint_eq(state_folder_next(data_dir, 2), 0);
 }

@@ -23,7 +23,7 @@ static void send(struct state_server *server, uint32_t to, enum wire_id id, cons
 void state_server_offer(struct state_server *server, uint32_t to, uint64_t after_epoch)
 {
     const struct validator_set *set = core_set(server->driver->core);
-    const struct saved_state *state = state_book_certified(&server->states->book, set->epoch);
+    const struct saved_state *state = state_book_offer(&server->states->book, set->epoch);
     struct span proofs[STATE_OFFER_PROOFS_MAX];
     uint8_t certificate[STATE_CERTIFICATE_BYTES_MAX];
     struct wire_state_offer offer = {.proofs = {.items = proofs}};
@@ -47,7 +47,83 @@ void state_server_offer(struct state_server *server, uint32_t to, uint64_t after
     send(server, to, WIRE_state_offer, &offer);
 }
 
-/* ---- pieces ---- */
+/* ---- pieces of the base ---- */
+
+static struct wire_piece answer_to(const struct wire_piece_request *request)
+{
+    return (struct wire_piece){
+        .request = request->request, .state = request->state, .number = request->number};
+}
+
+/* NULL: the request is not for a piece or the debts of the base. */
+static const struct state_manifest *find_base(const struct state_server *server,
+                                              const struct wire_piece_request *request)
+{
+    const struct saved_state *base = state_book_base(&server->states->book);
+
+    if (base == NULL || !hash_eq(&base->manifest.id, &request->state) ||
+        request->number > base->manifest.n_pieces)
+        return NULL;
+    return &base->manifest;
+}
+
+/* False: the piece is damaged, or a newer base has replaced this one meanwhile. */
+static bool take_base_row(struct state_server *server, const struct db_rows *rows, uint8_t *buffer,
+                          struct span *ret_bytes)
+{
+    const struct base_read *read = &server->base_read;
+    const struct state_manifest *base = find_base(server, &read->request);
+
+    if (base == NULL || db_rows_n(rows) != 1)
+        return false;
+    if (read->request.number == base->n_pieces) {
+        const struct ledger_state row = ledger_state_of(rows, 0);
+        serve_charge(server->server, read->to, (struct serve_cost){.bytes = row.debts.size});
+        if (row.height != base->height)
+            return false;
+        *ret_bytes = span_of(buffer, told_debts_pick(row.debts, buffer));
+        return true;
+    }
+    const struct span piece = ledger_state_piece_of(rows);
+    if (!state_piece_is_right(base, read->request.number, piece)) {
+        serve_charge(server->server, read->to, (struct serve_cost){.bytes = piece.size});
+        return false;
+    }
+    *ret_bytes = piece;
+    return true;
+}
+
+static void on_base_row(void *context, enum apm_err err, const struct db_rows *rows)
+{
+    struct state_server *server = context;
+    struct wire_piece piece = answer_to(&server->base_read.request);
+    uint8_t *buffer = mem_new(1, STATE_PIECE_BYTES);
+
+    server->base_read.is_open = false;
+    piece.is_gone = err != APM_OK || !take_base_row(server, rows, buffer, &piece.bytes);
+    send(server, server->base_read.to, WIRE_piece, &piece);
+    free(buffer);
+}
+
+/* True: on_base_row will answer the request. */
+static bool read_base(struct state_server *server, uint32_t to,
+                      const struct wire_piece_request *request)
+{
+    const struct state_manifest *base = find_base(server, request);
+    struct base_read *read = &server->base_read;
+
+    if (base == NULL)
+        return false;
+    *read = (struct base_read){.to = to, .request = *request};
+    const struct db_query query =
+        request->number == base->n_pieces
+            ? ledger_state_base()
+            : ledger_state_piece(&read->request.state, (uint32_t)request->number);
+    read->is_open = store_ask(server->server->store, query, on_base_row, server) == APM_OK;
+    return read->is_open;
+}
+
+/* ---- pieces of files ---- */
 
 static bool is_held(const struct state_hold *hold)
 {
@@ -97,18 +173,20 @@ static bool read_piece(struct state_server *server, uint32_t to, uint64_t number
     return false;
 }
 
+/* ---- requests ---- */
+
 static void serve_oldest(struct state_server *server, uint32_t to, uint64_t now_ms)
 {
     struct state_hold *hold = &server->holds[to];
     const struct wire_piece_request request = hold->waiting[0];
-    struct wire_piece piece = {
-        .request = request.request, .state = request.state, .number = request.number};
+    struct wire_piece piece = answer_to(&request);
     uint8_t *buffer = mem_new(1, STATE_PIECE_BYTES);
 
     memmove(hold->waiting, hold->waiting + 1, --hold->n_waiting * sizeof(request));
     piece.is_gone = !hold_state(server, to, &request, now_ms) ||
                     !read_piece(server, to, request.number, buffer, &piece.bytes);
-    send(server, to, WIRE_piece, &piece);
+    if (!piece.is_gone || !read_base(server, to, &request))
+        send(server, to, WIRE_piece, &piece);
     free(buffer);
 }
 
@@ -125,7 +203,7 @@ void state_server_request(struct state_server *server, uint32_t to,
 
 static bool is_due(const struct state_server *server, uint32_t to, uint64_t now_ms)
 {
-    return server->holds[to].n_waiting > 0 &&
+    return server->holds[to].n_waiting > 0 && !server->base_read.is_open &&
            bus_bulk_room(server->peers->bus, to) >= BUS_BULK_BYTES_MAX / 2 &&
            serve_budget_allows_range(&server->peers->served, to, now_ms);
 }

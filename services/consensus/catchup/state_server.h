@@ -4,6 +4,9 @@
  * The file that a peer reads stays open for it, so the state does not move away when newer ones
  * replace it. Pieces are paid from the same budget as blocks (serve_budget.h), and requests wait
  * until it allows them. One piece is read in a turn of the loop, and checked before it is sent.
+ *
+ * Files can be lost, and a cluster without a quorum saves no new state. The base is therefore
+ * served from the database if it has no file.
  */
 #ifndef APM2_STATE_SERVER_H
 #define APM2_STATE_SERVER_H
@@ -32,6 +35,12 @@ struct state_server {
         uint32_t n_waiting;
         struct wire_piece_request waiting[PIECES_WAITING_MAX]; /* oldest first */
     } holds[VALIDATORS_MAX];
+
+    struct base_read {
+        bool is_open; /* all other requests wait for the database's answer */
+        uint32_t to;
+        struct wire_piece_request request;
+    } base_read;
 };
 
 void state_server_offer(struct state_server *server, uint32_t to, uint64_t after_epoch);

@@ -295,16 +295,16 @@ enum apm_err query_rebase(struct pruner *pruner, struct query_args *args, struct
         return APM_ERR_NOT_CURRENT;
     const uint64_t certified = pruner_certified_height(pruner);
     if (query_flag(args, "start") && !base_is_copying(states)) {
-        if (certified == 0 || certified < states->base_height ||
+        if (certified == 0 || certified < states->book.base_height ||
             certified < store_floor(pruner->store)->height)
             return refuse(ret_body, APM_ERR_NOT_FOUND, "this node has no file of a certified state",
                           NULL);
-        states->base_height = 0; /* the stored one may be damaged, even at the same height */
+        states->book.base_height = 0; /* the stored one may be damaged, even at the same height */
         enum apm_err err = base_copy_begin(states, certified);
         if (err != APM_OK)
             return err;
     }
     return admin_body(json_pack("{s:b, s:I}", "is_copying", base_is_copying(states), "base",
-                                (json_int_t)states->base_height),
+                                (json_int_t)states->book.base_height),
                       ret_body);
 }

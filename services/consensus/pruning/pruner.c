@@ -236,7 +236,7 @@ static bool begin_copy(struct pruner *pruner, const struct ledger_raised *raised
         pruner->states->write_pause_ms = pruner->states->write_resume_ms = 0;
     }
     if (!base_is_copying(pruner->states))
-        pruner->states->base_height = raised->base_height;
+        pruner->states->book.base_height = raised->base_height;
     enum apm_err err = base_copy_begin(pruner->states, certified);
     return err == APM_OK || err == APM_ERR_BUSY;
 }

@@ -26,7 +26,7 @@ enum apm_err base_copy_begin(struct states *states, uint64_t height)
 {
     const struct saved_state *state = state_book_at(&states->book, height);
 
-    if (height != 0 && height == states->base_height)
+    if (height != 0 && height == states->book.base_height)
         return APM_OK;
     if (waits_for_later_block(states, height)) {
         state_file_close(&states->copy.file);
@@ -34,7 +34,7 @@ enum apm_err base_copy_begin(struct states *states, uint64_t height)
     }
     if (base_is_copying(states))
         return APM_ERR_BUSY;
-    if (state == NULL || !saved_state_is_certified(state) || height < states->base_height)
+    if (state == NULL || !saved_state_is_certified(state) || height < states->book.base_height)
         return APM_ERR_NOT_FOUND;
     enum apm_err err = states_open(states, height, &states->copy.file);
     if (err != APM_OK)
@@ -107,8 +107,12 @@ static void on_switched(struct states *states, uint64_t n_changed)
         give_up(states, "the database lacks some of its pieces");
         return;
     }
-    states->base_height = states->copy.file.manifest.height;
-    LOG_INFO("base_copied", F_U64("height", states->base_height),
+    states->book.base_height = states->copy.file.manifest.height;
+    /* Newer states may have displaced it during a long copy. */
+    if (state_book_base(&states->book) == NULL)
+        state_book_add(&states->book, &states->copy.file.manifest)->certificate =
+            states->copy.certificate;
+    LOG_INFO("base_copied", F_U64("height", states->book.base_height),
              F_U64("bytes", states->copy.file.manifest.size));
     state_file_close(&states->copy.file);
     states->copy.step = BASE_SWEEP_AFTER;

@@ -41,11 +41,16 @@ struct saved_state *state_book_at(struct state_book *book, uint64_t height)
     return NULL;
 }
 
-static uint32_t oldest_without_file(const struct state_book *book)
+static bool is_stored(const struct state_book *book, const struct saved_state *state)
+{
+    return state->has_file || state->manifest.height == book->base_height;
+}
+
+static uint32_t oldest_not_stored(const struct state_book *book)
 {
     uint32_t at = 0;
 
-    while (at < book->n && book->states[at].has_file)
+    while (at < book->n && is_stored(book, &book->states[at]))
         at++;
     MUST(at < book->n);
     return at;
@@ -60,7 +65,7 @@ struct saved_state *state_book_add(struct state_book *book, const struct state_m
     if (state != NULL)
         remove_at(book, (uint32_t)(state - book->states));
     if (book->n == N_ELEMENTS(book->states))
-        remove_at(book, oldest_without_file(book));
+        remove_at(book, oldest_not_stored(book));
 
     uint32_t at = book->n++;
     for (; at > 0 && book->states[at - 1].manifest.height > manifest->height; at--)
@@ -86,6 +91,25 @@ const struct saved_state *state_book_certified(const struct state_book *book, ui
     for (uint32_t i = book->n; i-- > 0;) {
         const struct saved_state *state = &book->states[i];
         if (state->has_file && saved_state_is_certified(state) && state->certificate.epoch >= epoch)
+            return state;
+    }
+    return NULL;
+}
+
+const struct saved_state *state_book_base(const struct state_book *book)
+{
+    for (uint32_t i = 0; i < book->n; i++)
+        if (book->states[i].manifest.height == book->base_height)
+            return &book->states[i];
+    return NULL;
+}
+
+const struct saved_state *state_book_offer(const struct state_book *book, uint64_t epoch)
+{
+    for (uint32_t i = book->n; i-- > 0;) {
+        const struct saved_state *state = &book->states[i];
+        if (is_stored(book, state) && saved_state_is_certified(state) &&
+            state->certificate.epoch >= epoch)
             return state;
     }
     return NULL;
@@ -195,7 +219,9 @@ static void collect(struct state_book *book, const struct validator_set *set, ui
         return;
     /* The bus has authenticated the sender, so a dissent needs no check of its signature. */
     bool differs = !hash_eq(&vote->state, &state->manifest.id);
-    report->differing_at = differs ? vote->height : 0;
+    /* Agreement on an old state, such as the base, does not settle a later difference. */
+    if (vote->height >= report->differing_at)
+        report->differing_at = differs ? vote->height : 0;
     if (differs) {
         state->is_outvoted = state->is_outvoted || has_quorum_for(book, set, vote);
         return;

@@ -35,6 +35,7 @@ struct state_report {
 struct state_book {
     uint32_t n;
     struct saved_state states[STATE_VOTES_MAX]; /* oldest first */
+    uint64_t base_height; /* of the state that the database holds; 0: there is none */
     struct state_report reports[VALIDATORS_MAX];
 };
 
@@ -42,7 +43,8 @@ void state_book_release(struct state_book *book);
 
 /* ---- own states. A pointer to one is valid until the next is added ---- */
 
-/* Replaces another state at its height. If the book is full, the oldest without a file goes. */
+/* Replaces another state at its height. If the book is full, the oldest goes that has no file and
+ * is not the base. */
 struct saved_state *state_book_add(struct state_book *book, const struct state_manifest *manifest);
 /* NULL: there is none. */
 struct saved_state *state_book_at(struct state_book *book, uint64_t height);
@@ -56,6 +58,11 @@ static inline bool saved_state_is_certified(const struct saved_state *state)
 const struct saved_state *state_book_newest(const struct state_book *book);
 /* Likewise among those that were certified in `epoch` or later; 0: in any. */
 const struct saved_state *state_book_certified(const struct state_book *book, uint64_t epoch);
+/* NULL: the book has no base. */
+const struct saved_state *state_book_base(const struct state_book *book);
+/* What a peer can fetch from this node: the newest state that was certified in `epoch` and has a
+ * file or is the base. NULL: none. */
+const struct saved_state *state_book_offer(const struct state_book *book, uint64_t epoch);
 
 /* A state whose file is not needed any more; NULL: none. The newest two files stay, and the newest
  * certified one. So does the certified one before it, unless that would make four. */

@@ -381,7 +381,7 @@ static void fill_book(struct state_loader *loader)
         state->is_recorded = candidate->is_recorded;
         state->has_file = state->has_file || !candidate->is_base;
         if (candidate->is_base)
-            states->base_height = candidate->file.manifest.height;
+            states->book.base_height = candidate->file.manifest.height;
     }
     states_remove_spare(states);
 }

@@ -45,7 +45,6 @@ struct states {
     uint32_t n_uncertified;    /* points since that changed */
     uint64_t uncertified_ms;   /* when they became too many */
 
-    uint64_t base_height; /* of the durable base; 0: there is none */
     struct base_copy copy;
 
     bool is_writing;          /* a statement is on its way to the database */
@@ -95,7 +94,7 @@ uint64_t certify_deadline(const struct states *states);
 /* ---- base.c ---- */
 
 /* Begins to copy the certified state at this height into the database, a piece at a time between
- * the commits. It is durable when `base_height` has that height. If base_is_copying() ends before,
+ * the commits. It is durable when it is the book's base. If base_is_copying() ends before that,
  * the copy has failed and the log says why. OK also if it is the base already. It replaces the copy
  * of a newer state whose block is not stored yet. BUSY: another copy runs. NOT_FOUND: no such state
  * has a certificate and a file, or it is below the base. */

@@ -43,7 +43,7 @@ static json_t *state_json(const struct status *status, const struct saved_state 
         "{s:I,s:o,s:I,s:I,s:b,s:b,s:b,s:I,s:o,s:o}", "height", (json_int_t)manifest->height,
         "state", json_of_hex(manifest->id.b, sizeof(manifest->id.b)), "time_ms",
         (json_int_t)manifest->time_ms, "bytes", (json_int_t)manifest->size, "file", state->has_file,
-        "base", manifest->height == status->states->base_height, "certified",
+        "base", manifest->height == status->states->book.base_height, "certified",
         saved_state_is_certified(state), "certified_epoch", (json_int_t)state->certificate.epoch,
         "agreeing", names_json(status, find_reporters(book, manifest, true)), "differing",
         names_json(status, find_reporters(book, manifest, false)));
@@ -95,8 +95,9 @@ void saved_add_json(const struct status *status, json_t *body)
         json_pack("{s:I,s:I,s:I,s:I,s:s,s:o,s:o}", "saved_height",
                   (json_int_t)height_of(state_book_newest(&states->book)), "certified_height",
                   (json_int_t)height_of(state_book_certified(&states->book, 0)), "base_height",
-                  (json_int_t)states->base_height, "started_from", (json_int_t)status->started_from,
-                  "save_error", error, "differing", names_json(status, differing), "other_interval",
+                  (json_int_t)states->book.base_height, "started_from",
+                  (json_int_t)status->started_from, "save_error", error, "differing",
+                  names_json(status, differing), "other_interval",
                   names_json(status, find_other_intervals(status))));
 }
 
@@ -111,7 +112,7 @@ enum apm_err query_states(const struct status *status, struct query_args *args,
     json_t *list = json_array();
     for (uint32_t i = book->n; i-- > 0;) {
         const struct saved_state *state = &book->states[i];
-        if (state->has_file || state->manifest.height == status->states->base_height ||
+        if (state->has_file || state->manifest.height == status->states->book.base_height ||
             find_reporters(book, &state->manifest, false) != 0)
             json_array_append_new(list, state_json(status, state));
     }

@@ -201,7 +201,39 @@ START_TEST(the_files_are_bounded_whatever_gets_certified)
 }
 END_TEST
 
+START_TEST(the_base_is_offered_when_the_files_are_lost)
+{
+    save_certified(1);
+    book.base_height = 1;
+    for (uint64_t height = 2; height <= 30; height++)
+        save_certified(height);
+    for (uint64_t height = 30; height >= 29; height--) {
+        ck_assert_uint_eq(state_book_offer(&book, set.epoch)->manifest.height, height);
+        state_book_at(&book, height)->has_file = false;
+    }
+    ck_assert_ptr_nonnull(state_book_offer(&book, set.epoch));
+    ck_assert_uint_eq(state_book_offer(&book, set.epoch)->manifest.height, 1);
+    ck_assert_ptr_null(state_book_offer(&book, set.epoch + 1));
+}
+END_TEST
+
+START_TEST(agreement_on_an_older_state_does_not_hide_a_difference)
+{
+    uint64_t height;
+
+    save(1);
+    save(5);
+    (void)hear(3, 5, OTHER);
+    (void)hear(3, 1, SAME);
+    ck_assert_uint_eq(state_book_differing(&book, &height), 1u << 3);
+    (void)hear(3, 5, SAME);
+    ck_assert_uint_eq(state_book_differing(&book, &height), 0);
+}
+END_TEST
+
 UNIT_MAIN("state_book", fixture, cleanup, {
+    tcase_add_test(tc, the_base_is_offered_when_the_files_are_lost);
+    tcase_add_test(tc, agreement_on_an_older_state_does_not_hide_a_difference);
     tcase_add_test(tc, a_quorum_certifies_and_a_repeated_report_costs_no_check);
     tcase_add_test(tc, a_slow_node_counts_the_reports_that_came_first);
     tcase_add_test(tc, a_forged_signature_is_named_once_and_never_counts);
