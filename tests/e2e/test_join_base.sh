@@ -8,7 +8,7 @@
 start_with_tricks
 fill
 prune_above 0 "${NODES[@]}"
-# A node remembers only its eight newest states.
+# Newer states displace the base's file.
 for _ in {1..10}; do
     issue 1500
 done
