@@ -43,12 +43,14 @@ struct span pem_skip(struct span text, const char *label)
                : span_of("", 0);
 }
 
-/* How many bytes at the beginning of the text are layout; 0: none. */
+/* How many bytes at the beginning of the text, which is not empty, are layout; 0: none. */
 static size_t layout_size(struct span text)
 {
     static const char *const layouts[] = {" ", "\t", "\r", "\n", ">", "\xc2\xa0", "\\n", "\\r"};
 
     for (size_t i = 0; i < N_ELEMENTS(layouts); i++) {
+        if (text.data[0] != (uint8_t)layouts[i][0])
+            continue;
         const size_t size = strlen(layouts[i]);
         if (size <= text.size && memcmp(text.data, layouts[i], size) == 0)
             return size;
