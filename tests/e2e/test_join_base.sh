@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # In a pruned cluster, one validator is down and another has lost its data, so no new state can be
-# saved. Of the two that run on, one has lost its state files and the other's are damaged. They serve
-# the base from their databases, and the quorum returns.
+# saved. Of the two that run on, one has lost its state files and the other's are damaged. They
+# serve the base from their databases, and the quorum returns.
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/joining.sh"
 
