@@ -27,7 +27,7 @@ static void print_section(const char *title)
     (void)fputc('\n', stdout);
 }
 
-static void print_options(option_set options)
+static void print_options(const struct command *command, option_set options)
 {
     for (uint32_t i = 0; i < OPTION_END; i++) {
         if (!options((enum option)i))
@@ -39,7 +39,7 @@ static void print_options(option_set options)
             (void)printf("\\-%c, ", option_table[i].shorthand);
         print_roff(text);
         (void)fputc('\n', stdout);
-        print_roff(option_table[i].help);
+        print_roff(command_option_help(command, (enum option)i));
         (void)fputc('\n', stdout);
     }
 }
@@ -64,10 +64,10 @@ int cmd_man(const struct invocation *invocation)
         (void)fputs(".\n", stdout);
         print_roff(command->details);
         (void)fputc('\n', stdout);
-        print_options(command->options);
+        print_options(command, command->options);
     }
     (void)fputs(".SH OPTIONS\nWith every command:\n", stdout);
-    print_options(option_is_common);
+    print_options(NULL, option_is_common);
     (void)fputs(".SH EXIT STATUS\n" HELP_EXIT_CODES ".\n", stdout);
     return 0;
 }

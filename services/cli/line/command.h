@@ -97,6 +97,9 @@ struct override_warning command_find_overrides(const struct invocation *invocati
 /* Whether it does not work without the option. */
 bool command_requires(const struct command *command, enum option option);
 
+/* What the option means in this command. With NULL, what it usually means. */
+const char *command_option_help(const struct command *command, enum option option);
+
 /* The title of the command's group. A group's commands are adjacent in command_table. */
 const char *command_group_title(const struct command *command);
 

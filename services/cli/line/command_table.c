@@ -44,6 +44,22 @@ bool command_requires(const struct command *command, enum option option)
     return false;
 }
 
+const char *command_option_help(const struct command *command, enum option option)
+{
+#define MEANING_ROW(name, option, help) {cmd_##name, OPTION_##option, help},
+    static const struct {
+        int (*run)(const struct invocation *invocation);
+        enum option option;
+        const char *help;
+    } rows[] = {OPTION_MEANINGS(MEANING_ROW)};
+#undef MEANING_ROW
+    for (size_t i = 0; command != NULL && i < N_ELEMENTS(rows); i++) {
+        if (rows[i].run == command->run && rows[i].option == option)
+            return rows[i].help;
+    }
+    return option_table[option].help;
+}
+
 const char *command_group_title(const struct command *command)
 {
 #define ONE_BYTE(...) 0,

@@ -66,9 +66,12 @@ static void print_paragraph(FILE *out, const char *label, size_t indent, const c
 
 /* ---- one command ---- */
 
-static void print_options(FILE *out, const char *title, option_set options)
+/* With NULL for the command, prints the options that all commands share. */
+static void print_options(FILE *out, const struct command *command)
 {
-    (void)fprintf(out, "\n%s:\n", title);
+    const option_set options = command != NULL ? command->options : option_is_common;
+
+    (void)fputs(command != NULL ? "\nOptions:\n" : "\nOptions of every command:\n", out);
     for (uint32_t i = 0; i < OPTION_END; i++) {
         if (!options((enum option)i))
             continue;
@@ -78,7 +81,8 @@ static void print_options(FILE *out, const char *title, option_set options)
             (void)snprintf(label, sizeof(label), "  -%c, %s", option_table[i].shorthand, text);
         else
             (void)snprintf(label, sizeof(label), "      %s", text);
-        print_paragraph(out, label, OPTION_HELP_COLUMN, option_table[i].help);
+        print_paragraph(out, label, OPTION_HELP_COLUMN,
+                        command_option_help(command, (enum option)i));
     }
 }
 
@@ -123,8 +127,8 @@ int help_print(FILE *out, const struct command *command)
         print_paragraph(out, "", 0, command->details);
     }
     if (!option_set_is_empty(command->options))
-        print_options(out, "Options", command->options);
-    print_options(out, "Options of every command", option_is_common);
+        print_options(out, command);
+    print_options(out, NULL);
     return 0;
 }
 
@@ -187,7 +191,7 @@ int help_print_overview(FILE *out, bool is_all)
     (void)fputs("apm2 - use and operate an APM2 cluster\n\nusage: apm2 COMMAND [options]\n", out);
     print_commands(out, &(struct selection){.is_main_only = !is_all});
     if (is_all) {
-        print_options(out, "Options of every command", option_is_common);
+        print_options(out, NULL);
         (void)fputs("\nExit codes:\n" HELP_EXIT_CODES "\n", out);
     }
     (void)fputs("\n`apm2 help COMMAND` explains one command.\n", out);

@@ -333,6 +333,19 @@ START_TEST(help_names_every_command_and_option)
 }
 END_TEST
 
+START_TEST(an_option_is_explained_for_its_command)
+{
+    ck_assert(strstr(command_option_help(command_find("observe add"), OPTION_id), "observed"));
+    ck_assert(strstr(command_option_help(command_find("node init"), OPTION_id), "node"));
+    for (const struct command *command = command_table; command < command_table + n_commands;
+         command++) {
+        for (enum option option = 0; option < OPTION_END; option++)
+            if (command_option_help(command, option) != command_option_help(NULL, option))
+                ck_assert_msg(command->options(option), "%s lacks the option", command->words);
+    }
+}
+END_TEST
+
 /* What users read changes on purpose only. */
 START_TEST(help_is_as_released)
 {
@@ -476,6 +489,7 @@ UNIT_MAIN("commands", NULL, NULL, {
     tcase_add_test(tc, too_much_is_refused);
     tcase_add_test(tc, the_table_is_sound);
     tcase_add_test(tc, help_names_every_command_and_option);
+    tcase_add_test(tc, an_option_is_explained_for_its_command);
     tcase_add_test(tc, help_fits_80_columns);
     tcase_add_test(tc, the_overview_is_short_and_begins_with_leases);
     tcase_add_test(tc, help_all_lists_every_command_under_its_group);
