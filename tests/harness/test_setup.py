@@ -58,3 +58,13 @@ class Setup(TreeTest):
         self.write("build/system", "debian 11\n")
         output = self.call(0, "scripts/build", CFLAGS="-O1")
         self.assertRegex(output, "(?s)made again.*Compiling")
+
+    def test_an_interrupted_setup_is_begun_again(self):
+        self.write("meson.build", "project('p')\n")
+        self.script("scripts/packages", "")
+        self.call(0, "scripts/build")
+        (self.dir / "build/build.ninja").unlink()
+        self.write("build/test-memory/pass", "")
+        self.call(0, "scripts/build")
+        self.assertTrue((self.dir / "build/build.ninja").exists())
+        self.assertTrue((self.dir / "build/test-memory/pass").exists())
