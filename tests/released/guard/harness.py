@@ -121,6 +121,7 @@ class Build:
         """Builds the programs of a node and the library, unoptimised because that is quickest."""
         directory = self.source / "build"
         if not (directory / "build.ninja").exists():
+            shutil.rmtree(directory, ignore_errors=True)  # left by an interrupted setup
             # Without optimisation, floor() is a call into libm, which the releases do not link.
             options = ["-Dbuildtype=debug", "-Dtests=false", "-Dc_link_args=-lm"]
             execute(["meson", "setup", *options, directory, self.source], timeout=BUILD_S)
