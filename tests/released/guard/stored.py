@@ -241,15 +241,19 @@ def check_release(report, build, fixture, only_replays=False):
             return
         with report.step(f"{name}: all nodes vote, and commit what only the journals had"):
             opening.start_the_others()
-        with report.check(f"{name}: {len(released['cluster'])} answers are those of the release"):
-            wait_until(
-                lambda: compare(released["cluster"], opening.answers(released["cluster"])), 5
-            )
+        # The next anchor changes the state, and stored request ids lapse after five minutes.
+        # Records never change, so the many questions about them come last.
+        records = {q: a for q, a in released["cluster"].items() if q.startswith("event get ")}
+        state = {q: a for q, a in released["cluster"].items() if q not in records}
+        with report.check(f"{name}: {len(state)} answers are those of the release"):
+            wait_until(lambda: compare(state, opening.answers(state)), 5)
         checks = stored_0_2.CHECKS if fixture.is_of_0_2 else {}
         checks = checks | (stored_0_3.CHECKS if fixture.is_of_0_3 else {})
         for title, check in (checks | (stored_0_4.CHECKS if fixture.is_of_0_4 else {})).items():
             with report.check(f"{name}: {title}"):
                 check(cluster)
+        with report.check(f"{name}: for {len(records)} records, answers are those of the release"):
+            compare(records, opening.answers(records))
         with report.check(f"{name}: its records have proofs"):
             prove_old_records(cluster)
         with report.check(f"{name}: the stored keys commit"):
