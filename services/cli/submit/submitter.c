@@ -81,7 +81,7 @@ static enum apm_err check_account(const struct submitter_plan *plan, struct apm2
         hex_encode(apm2_key_public(plan->key), APM2_HASH_BYTES, key);
         (void)command_fail(error, err,
                            "the key %.16s... belongs to no actor of this cluster: it holds no "
-                           "capability that is in force",
+                           "capability, or no more",
                            key);
         command_hint(error,
                      "name another key with --key, or ask an operator for `apm2 capability grant`");
