@@ -121,7 +121,8 @@ class Build:
         """Builds the programs of a node and the library, unoptimised because that is quickest."""
         directory = self.source / "build"
         if not (directory / "build.ninja").exists():
-            shutil.rmtree(directory, ignore_errors=True)  # left by an interrupted setup
+            # An interrupted setup may have left this.
+            shutil.rmtree(directory / "meson-private", ignore_errors=True)
             # Without optimisation, floor() is a call into libm, which the releases do not link.
             options = ["-Dbuildtype=debug", "-Dtests=false", "-Dc_link_args=-lm"]
             execute(["meson", "setup", *options, directory, self.source], timeout=BUILD_S)
