@@ -22,7 +22,11 @@ etcd_program() {
 
 # Builds etcd/go as $WORK/etcd-go, or skips the test.
 etcd_go_build() {
-    command -v go >/dev/null || skip "it needs Go in PATH"
+    local needed found
+    needed=$(sed -n 's/^go //p' "$E2E_HERE/etcd/go/go.mod")
+    found=$(env -C / go env GOVERSION 2>/dev/null) || found=
+    printf '%s\n' "$needed" "${found#go}" | sort -VC ||
+        skip "it needs Go $needed or later in PATH, which has ${found:-none}"
     # In the test's own folder for caches, Go would compile all modules again.
     must env -u XDG_CACHE_HOME go build -C "$E2E_HERE/etcd/go" -buildvcs=false -o "$WORK/etcd-go"
 }
