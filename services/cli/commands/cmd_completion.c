@@ -37,37 +37,45 @@ static int print_nodes(const struct invocation *invocation)
     return 0;
 }
 
-/* Completes the next word of every command that begins with the words so far. */
+/* Completes the next word of every command that begins with the words so far. zsh runs this too. */
 static void print_bash(void)
 {
     (void)fputs("_apm2() {\n"
-                "    local line=\"${COMP_WORDS[*]:1:COMP_CWORD-1}\" at=${COMP_WORDS[COMP_CWORD]}\n"
-                "    local words=() command\n"
+                "    local line=\"${COMP_WORDS[*]:1:$((COMP_CWORD-1))}\"\n"
+                "    local at=${COMP_WORDS[COMP_CWORD]} offers=() command\n"
                 "    case ${COMP_WORDS[COMP_CWORD-1]} in\n"
                 "    --node | --to)\n"
-                "        mapfile -t COMPREPLY < <(compgen -W "
-                "\"$(apm2 completion nodes 2>/dev/null)\" -- \"$at\")\n"
+                "        COMPREPLY=($(compgen -W "
+                "\"$(apm2 completion nodes 2>/dev/null)\" -- \"$at\"))\n"
                 "        return ;;\n"
                 "    esac\n"
                 "    while IFS= read -r command; do\n"
-                "        [[ -z $line ]] && words+=(\"${command%% *}\")\n"
+                "        [[ -z $line ]] && offers+=(\"${command%% *}\")\n"
                 "        [[ -n $line && $command == \"$line \"* ]] && {\n"
-                "            command=${command#\"$line \"}; words+=(\"${command%% *}\"); }\n"
+                "            command=${command#\"$line \"}; offers+=(\"${command%% *}\"); }\n"
                 "    done <<'COMMANDS'\n",
                 stdout);
     for (uint32_t i = 0; i < n_commands; i++)
         (void)printf("%s\n", command_table[i].words);
-    (void)fputs("COMMANDS\n    case $line in\n", stdout);
+    (void)fputs("COMMANDS\n    case \"$line \" in\n", stdout);
     for (uint32_t i = 0; i < n_commands; i++) {
-        (void)printf("    \"%s\"*) words+=(", command_table[i].words);
+        (void)printf("    \"%s \"*) offers+=(", command_table[i].words);
         print_options(command_table[i].options, "", " ");
         (void)fputs(") ;;\n", stdout);
     }
-    (void)fputs("    esac\n    words+=(", stdout);
+    (void)fputs("    esac\n    offers+=(", stdout);
     print_options(option_is_common, "", " ");
-    (void)fputs(")\n    mapfile -t COMPREPLY < <(compgen -W \"${words[*]}\" -- \"$at\")\n}\n"
+    (void)fputs(")\n    COMPREPLY=($(compgen -W \"${offers[*]}\" -- \"$at\"))\n}\n"
                 "complete -o default -F _apm2 apm2\n",
                 stdout);
+}
+
+/* zsh loads the installed file at the first Tab, so the last line has to answer that Tab. */
+static void print_zsh(void)
+{
+    (void)fputs("#compdef apm2\nautoload -U bashcompinit && bashcompinit\n", stdout);
+    print_bash();
+    (void)fputs("[[ ${funcstack[1]} != _apm2 ]] || _bash_complete -o default -F _apm2\n", stdout);
 }
 
 /* Ends a line of fish with a description, which may contain quotes. */
@@ -79,23 +87,47 @@ static void print_fish_description(const char *text)
     (void)fputs("'\n", stdout);
 }
 
-static void print_fish(void)
+/* `command` is NULL for the options of all commands. */
+static void print_fish_options(const struct command *command, option_set options)
 {
-    for (uint32_t i = 0; i < n_commands; i++) {
-        const struct command *command = &command_table[i];
-        const char *last = strrchr(command->words, ' ');
-        int n_before = last != NULL ? (int)(last - command->words) : 0;
-        (void)printf("complete -c apm2 -f -n 'test (string join \" \" (commandline -opc)[2..]) = "
-                     "\"%.*s\"' -a '%s'",
-                     n_before, command->words, last != NULL ? last + 1 : command->words);
-        print_fish_description(command->summary);
-    }
     for (uint32_t i = 0; i < OPTION_END; i++) {
+        if (!options((enum option)i))
+            continue;
         char name[OPTION_NAME_BYTES];
         option_spell((enum option)i, name);
         (void)printf("complete -c apm2 -l '%s'", name);
-        print_fish_description(option_table[i].help);
+        if (command != NULL)
+            (void)printf(" -n '__apm2_typed \"* %s *\"'", command->words);
+        print_fish_description(command_option_help(command, (enum option)i));
     }
+}
+
+/* Offers each word of the command after the words before it. */
+static void print_fish_words(const struct command *command)
+{
+    for (const char *word = command->words;; word++) {
+        int size = (int)strcspn(word, " ");
+        (void)printf("complete -c apm2 -f -n '__apm2_typed \" %.*s\"' -a '%.*s'",
+                     (int)(word - command->words), command->words, size, word);
+        word += size;
+        if (*word == 0)
+            break;
+        (void)fputc('\n', stdout);
+    }
+    print_fish_description(command->summary);
+}
+
+static void print_fish(void)
+{
+    (void)fputs("function __apm2_typed\n"
+                "    string match -q -- $argv (string join -- ' ' '' (commandline -opc)[2..] '')\n"
+                "end\n",
+                stdout);
+    for (uint32_t i = 0; i < n_commands; i++) {
+        print_fish_words(&command_table[i]);
+        print_fish_options(&command_table[i], command_table[i].options);
+    }
+    print_fish_options(NULL, option_is_common);
     (void)fputs("complete -c apm2 -x -l node -a '(apm2 completion nodes 2>/dev/null)'\n"
                 "complete -c apm2 -x -l to -a '(apm2 completion nodes 2>/dev/null)'\n",
                 stdout);
@@ -109,8 +141,7 @@ int cmd_completion(const struct invocation *invocation)
         return 0;
     }
     if (strcmp(shell, "zsh") == 0) {
-        (void)fputs("autoload -U +X bashcompinit && bashcompinit\n", stdout);
-        print_bash();
+        print_zsh();
         return 0;
     }
     if (strcmp(shell, "fish") == 0) {
