@@ -139,6 +139,13 @@ static json_t *query(const struct site *site, const char *op)
             .text);
 }
 
+/* A database can commit records and crash before it answers. The node learns of them only when its
+ * writer has connected again, which takes seconds after repeated failures. */
+static bool has_writer(const struct site *site)
+{
+    return server_of(site->host)->lock_owners[1] != NULL;
+}
+
 static void judge_live(struct auditor *auditor, const json_t *status, const json_t *list)
 {
     const struct site *site = auditor->site;
@@ -150,7 +157,7 @@ static void judge_live(struct auditor *auditor, const json_t *status, const json
         compare_values(&auditor->view, SHARED_PREFIX, json_object_get(list, "values"));
     if (difference == NULL)
         auditor->verified = auditor->inputs;
-    else if (auditor->differs_since_us == 0)
+    else if (auditor->differs_since_us == 0 || !has_writer(site))
         auditor->differs_since_us = true_us;
     else if (true_us > auditor->differs_since_us + MERGING_US)
         violation("right values", "on %s after anchor %u, %s", site->host->name,
