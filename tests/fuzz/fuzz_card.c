@@ -30,4 +30,5 @@ static void run(struct span input)
     json_decref(json);
 }
 
-const struct fuzz_target fuzz_target = {.run = run, .heap_base = 64 * KIB, .heap_per_byte = 8};
+const struct fuzz_target fuzz_target = {
+    .run = run, .heap_base = JSON_COST_INPUT + 16 * KIB, .heap_per_byte = 8};

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/event_json.h"
+#include "common/platform/json/json_read.h"
 #include "tests/fuzz/fuzz.h"
 
 static bool schema_of(const void *context, enum event_type type, struct hash *ret_digest)
@@ -44,4 +45,5 @@ static void run(struct span input)
         MUST(detail.text[0] != 0);
 }
 
-const struct fuzz_target fuzz_target = {.run = run, .heap_base = 64 * KIB, .heap_per_byte = 8};
+const struct fuzz_target fuzz_target = {
+    .run = run, .heap_base = JSON_COST_INPUT + 16 * KIB, .heap_per_byte = 8};

@@ -22,5 +22,7 @@ static void run(struct span input)
     json_decref(json);
 }
 
-const struct fuzz_target fuzz_target = {
-    .run = run, .heap_base = 2 * sizeof(struct genesis) + 64 * KIB, .heap_per_byte = 8};
+const struct fuzz_target fuzz_target = {.run = run,
+                                        .heap_base =
+                                            2 * sizeof(struct genesis) + JSON_COST_INPUT + 16 * KIB,
+                                        .heap_per_byte = 8};

@@ -47,4 +47,5 @@ static void run(struct span input)
 }
 
 /* The JSON exists twice. */
-const struct fuzz_target fuzz_target = {.run = run, .heap_base = 192 * KIB, .heap_per_byte = 16};
+const struct fuzz_target fuzz_target = {
+    .run = run, .heap_base = JSON_COST_INPUT + 144 * KIB, .heap_per_byte = 16};

@@ -30,7 +30,8 @@ WARN_UNUSED enum apm_err json_read_file(const char *path, size_t size_max, json_
                                         struct error_detail *ret_detail);
 
 /* Writes the canonical form and a newline into a new file of this mode, synced;
- * BUSY if it exists. Nothing is left behind on failure. */
+ * BUSY if it exists. Nothing is left behind on failure. A text with very many values is indented.
+ */
 WARN_UNUSED enum apm_err json_write_file(const char *path, const json_t *value, int mode,
                                          struct error_detail *ret_detail);
 /* The same in place of the file that is there: whoever reads it sees the old one or the new. */

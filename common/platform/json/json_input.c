@@ -167,7 +167,7 @@ static enum apm_err load(struct span text, uint64_t first_line, unsigned allowed
     if (text.size >= 4 && text_encoding_of(text) != TEXT_UTF8)
         return explain(detail, APM_ERR_BAD_INPUT, "not JSON: it is UTF-16 or binary, not UTF-8");
     enum apm_err err =
-        (allowed & JSON_INPUT_DENSE) != 0 ? APM_OK : json_check_cost(text, JSON_COST_BASE, detail);
+        (allowed & JSON_INPUT_DENSE) != 0 ? APM_OK : json_check_cost(text, JSON_COST_INPUT, detail);
     if (err != APM_OK)
         return err;
     json_t *json = json_loadb((const char *)text.data, text.size, flags, &error);

@@ -4,7 +4,7 @@
  * jansson allocates an object for every value, however short its text: "[[[[..." or
  * "{},{},..." takes a hundred times its own size. So the cost is estimated before parsing,
  * and the text is refused if it would take more than JSON_COST_PER_BYTE times its size and
- * JSON_COST_BASE. Settings and built-in events stay far below.
+ * a base: JSON_COST_BASE for the messages of peers and strangers.
  */
 #ifndef APM2_JSON_READ_H
 #define APM2_JSON_READ_H
@@ -16,6 +16,8 @@
 
 #define JSON_COST_PER_BYTE 7u
 #define JSON_COST_BASE 49152u
+/* In its place for what a person hands in: a genesis with all validators, or the most changes. */
+#define JSON_COST_INPUT 1048576u
 /* In its place for a text that may hold a step's payload: 4,096 values of the costliest kind. */
 #define JSON_COST_PAYLOAD (JSON_COST_BASE + 4096u * 576u)
 

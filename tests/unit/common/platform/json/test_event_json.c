@@ -163,6 +163,19 @@ START_TEST(bad_lines_say_what_is_wrong)
 }
 END_TEST
 
+START_TEST(a_transaction_may_have_128_short_changes)
+{
+    char line[8 * KIB] = "{\"type\":\"ObjectsTransacted\",\"payload\":{\"changes\":[";
+    struct event_draft draft;
+    struct error_detail detail;
+
+    for (unsigned i = 1; i <= 128; i++)
+        snprintf(line + strlen(line), sizeof(line) - strlen(line),
+                 "{\"name\":\"k%u\",\"value\":\"31\"}%s", i, i < 128 ? "," : "]}}");
+    ck_assert_msg(parse(line, &draft, &detail) == APM_OK, "%s", detail.text);
+}
+END_TEST
+
 START_TEST(a_huge_line_is_too_large)
 {
     static char line[EVENT_JSON_BYTES_MAX + 2];
@@ -376,6 +389,7 @@ UNIT_MAIN("event_json", NULL, NULL, {
     tcase_add_loop_test(tc, what_goes_in_comes_out, 0, N_ELEMENTS(rounds));
     tcase_add_loop_test(tc, bad_lines_say_what_is_wrong, 0, N_ELEMENTS(bads));
     tcase_add_test(tc, spelling_does_not_change_what_is_signed);
+    tcase_add_test(tc, a_transaction_may_have_128_short_changes);
     tcase_add_test(tc, a_huge_line_is_too_large);
     tcase_add_test(tc, the_largest_event_fits);
     tcase_add_test(tc, the_largest_change_of_the_validators_fits);

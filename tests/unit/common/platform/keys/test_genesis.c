@@ -5,7 +5,9 @@
 #include <unistd.h>
 
 #include "common/platform/json/canonical_json.h"
+#include "common/platform/json/json_input.h"
 #include "common/platform/keys/genesis.h"
+#include "common/platform/os/text_file.h"
 #include "common/pure/base/hash.h"
 
 #define VALIDATORS 4u
@@ -13,7 +15,7 @@
 
 static struct genesis *plan;
 static struct sign_pair t0[T0];
-static struct sign_pair keys[VALIDATORS];
+static struct sign_pair keys[MEMBERS_MAX];
 static struct error_detail detail;
 
 /* From a seed: equal runs, equal documents. */
@@ -29,7 +31,7 @@ static void add_validator(uint32_t i)
     seeded_pair(100 + i, &keys[i]);
     card->key = keys[i].public_key;
     /* Written down in another order than that of the ids. */
-    snprintf(card->id, sizeof(card->id), "n%u", VALIDATORS - i);
+    snprintf(card->id, sizeof(card->id), "n%u", plan->n_validators - i);
     snprintf(card->address, sizeof(card->address), "127.0.11.%u", i + 1);
     card->instance.b[0] = (uint8_t)(i + 1);
     card->feed.b[0] = (uint8_t)(i + 1);
@@ -37,6 +39,7 @@ static void add_validator(uint32_t i)
     for (unsigned s = 0; s < CARD_SERVICES_N; s++) {
         card->services[s].port = card_service_port((enum card_service)s);
         card->services[s].curve.b[0] = (uint8_t)(i * CARD_SERVICES_N + s + 1);
+        card->services[s].curve.b[1] = (uint8_t)(i / 32);
     }
     card_sign(card, &keys[i]);
 }
@@ -148,6 +151,53 @@ START_TEST(what_was_planned_is_read)
     }
     ck_assert_uint_eq(genesis_index_of(read, &t0[0].public_key), VALIDATORS);
     genesis_destroy(&read);
+    json_decref(json);
+}
+END_TEST
+
+static json_t *created_with_all_validators(void)
+{
+    plan->n_validators = MEMBERS_MAX;
+    for (uint32_t i = 0; i < MEMBERS_MAX; i++)
+        add_validator(i);
+    json_t *json = created();
+    sign(json, 3);
+    return json;
+}
+
+START_TEST(the_largest_cluster_is_read_without_white_space)
+{
+    char path[] = "/tmp/apm2-genesis-XXXXXX";
+    json_t *json = created_with_all_validators();
+    struct genesis *read = NULL;
+
+    close(mkstemp(path));
+    ck_assert_int_eq(json_dump_file(json, path, JSON_COMPACT), 0);
+    ck_assert_msg(genesis_read(path, &read, &detail) == APM_OK, "%s", detail.text);
+    ck_assert_uint_eq(read->set.n, MEMBERS_MAX);
+    unlink(path);
+    genesis_destroy(&read);
+    json_decref(json);
+}
+END_TEST
+
+/* Programs up to 0.3.0 allow a file's values 48 KiB and seven times its size. */
+START_TEST(the_largest_cluster_is_written_for_released_programs)
+{
+    char path[] = "/tmp/apm2-genesis-XXXXXX";
+    json_t *json = created_with_all_validators(), *read = NULL;
+    struct buf text;
+
+    close(mkstemp(path));
+    unlink(path);
+    ck_assert_int_eq(genesis_write(path, json, &detail), APM_OK);
+    ck_assert_int_eq(text_file_read(path, GENESIS_BYTES_MAX, &text, &detail), APM_OK);
+    ck_assert_uint_le(json_cost(buf_span(&text)), 49152 + 7 * text.size);
+    ck_assert_int_eq(json_input_parse(buf_span(&text), 0, &read, &detail), APM_OK);
+    ck_assert(json_equal(read, json));
+    unlink(path);
+    buf_release(&text);
+    json_decref(read);
     json_decref(json);
 }
 END_TEST
@@ -517,6 +567,8 @@ UNIT_MAIN("genesis", fixture, cleanup, {
     tcase_add_test(tc, a_bundle_has_to_fit_a_block);
     tcase_add_test(tc, signatures_are_collected_one_after_the_other);
     tcase_add_test(tc, what_was_planned_is_read);
+    tcase_add_test(tc, the_largest_cluster_is_read_without_white_space);
+    tcase_add_test(tc, the_largest_cluster_is_written_for_released_programs);
     tcase_add_test(tc, the_chain_id_covers_all_but_the_signatures);
     tcase_add_test(tc, signatures_are_counted_once_per_key);
     tcase_add_loop_test(tc, spoiled_plans_are_refused, 0, (int)N_ELEMENTS(rows));
