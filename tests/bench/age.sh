@@ -96,8 +96,7 @@ age_etcd() { # KEYS
 age_of_size() { # LEASES ACTORS
     local cycle=224000 entries=$(($1 + 2 * $2)) step=250000
     for (( ; 2 * step <= entries; step *= 2)); do cycle=$((2 * cycle)); done
-    APM2_LEDGER_MIN_AGE=1s APM2_LEDGER_MIN_BLOCKS=10 ours_begin
-    age_govern "leases_max=$((2 * $1))"
+    APM2_LEDGER_MIN_AGE=1s APM2_LEDGER_MIN_BLOCKS=10 ours_begin --parameter "leases_max=$((2 * $1))"
     if (($2 > 0)); then
         age_govern "capabilities_max=$((2 * $2))"
         age_govern "actors_max=$((2 * $2))"
