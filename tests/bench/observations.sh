@@ -45,8 +45,9 @@ reports_to_ours() {
             "CPU each, with their anchor; a read takes $(reports read "${client[@]}") ms"
         sleep 15 # for the history to be dropped
         echo "  $(ps -o rss= -p "$(pgrep -f "anti-entropy.*$dir/c/n4/")") KiB of memory," \
-            "$(n4_sql "SELECT coalesce(sum(octet_length(record)), 0) / 1024 || ' KiB of history, ' ||
-                pg_database_size('apm2') / 1024 FROM feed_record") KiB of database"
+            "$(n4_sql "SELECT coalesce(sum(octet_length(record)), 0) / 1024 ||
+                ' KiB of history, ' || pg_database_size('apm2') / 1024
+                FROM feed_record") KiB of database"
         start=${EPOCHREALTIME/./}
         apm2 service restart anti-entropy --node n4 >&2
         apm2 observe state job-1 --node n4 >&2

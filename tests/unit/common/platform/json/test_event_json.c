@@ -170,8 +170,8 @@ START_TEST(a_transaction_may_have_128_short_changes)
     struct error_detail detail;
 
     for (unsigned i = 1; i <= 128; i++)
-        snprintf(line + strlen(line), sizeof(line) - strlen(line),
-                 "{\"name\":\"k%u\",\"value\":\"31\"}%s", i, i < 128 ? "," : "]}}");
+        (void)snprintf(line + strlen(line), sizeof(line) - strlen(line),
+                       "{\"name\":\"k%u\",\"value\":\"31\"}%s", i, i < 128 ? "," : "]}}");
     ck_assert_msg(parse(line, &draft, &detail) == APM_OK, "%s", detail.text);
 }
 END_TEST
