@@ -35,6 +35,14 @@ PATIENCE_S = 180
 ENVIRONMENT = {"PATH": "/usr/bin:/bin", "LANG": "C.UTF-8", "RES_OPTIONS": "attempts:0"}
 
 
+def postgresql_bin():
+    """The real programs, also where the tests have replaced initdb."""
+    if "E2E_POSTGRES_BIN" in os.environ:
+        return os.path.realpath(os.environ["E2E_POSTGRES_BIN"] + "/real")
+    script = pathlib.Path(__file__).resolve().parents[3] / "scripts/postgresql-bin"
+    return subprocess.check_output([script], text=True).strip()
+
+
 def configuration(home, address, etcd3, ttl):
     loop_wait = max(1, ttl // 10) if ttl < 30 else 10
     return {
@@ -56,7 +64,7 @@ def configuration(home, address, etcd3, ttl):
             "listen": f"{address}:5432",
             "connect_address": f"{address}:5432",
             "data_dir": str(home / "data"),
-            "bin_dir": os.path.realpath(os.environ["E2E_POSTGRES_BIN"] + "/real"),
+            "bin_dir": postgresql_bin(),
             "pgpass": str(home / "pgpass"),
             "authentication": {
                 "superuser": {"username": "postgres"},
