@@ -53,7 +53,7 @@ static void move(struct request *request, enum request_state state, struct list 
     if (request->is_in_window && !is_owed(request)) {
         request->is_in_window = false;
         window_on_abandoned(&engine->requests.window, request->began_ms, io_now_ms());
-        engine->requests.window.n_used--;
+        engine->requests.window.n_used -= window_places(request->n_events);
         if (engine->requests.is_backlogged)
             task_soon(&engine->requests.departure);
     }
@@ -179,7 +179,8 @@ void request_sign(struct request *request, uint64_t now_ms)
     request->is_under_way = request->state == REQUEST_GATHERED || request->carries != NULL;
     engine->requests.line.n_under_way += request->is_under_way;
     request->is_in_window = needs_window(request);
-    engine->requests.window.n_used += request->is_in_window;
+    if (request->is_in_window)
+        engine->requests.window.n_used += window_places(request->n_events);
     put_in_line(request);
 }
 

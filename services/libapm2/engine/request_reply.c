@@ -108,8 +108,8 @@ static void on_outcome(struct request *request, const struct apm2_reply *reply)
         height->newest = height->agreed = reply->height;
     height->told_ms = io_now_ms();
     if (request->is_in_window)
-        window_on_outcome(&request->task.engine->requests.window, request->began_ms,
-                          height->told_ms);
+        window_on_outcome(&request->task.engine->requests.window, window_places(request->n_events),
+                          request->began_ms, height->told_ms);
     if (request->carries != NULL)
         merge_settle(request->carries, reply);
     else

@@ -23,7 +23,23 @@ static bool is_in_use(const struct window *window)
     return 2 * window->n_used >= window->size;
 }
 
-void window_on_outcome(struct window *window, uint64_t sent_ms, uint64_t now_ms)
+uint32_t window_places(size_t n_events)
+{
+    size_t n = (n_events + WINDOW_PLACE_EVENTS - 1) / WINDOW_PLACE_EVENTS;
+
+    return n < WINDOW_BUNDLE_PLACES_MAX ? (uint32_t)n : WINDOW_BUNDLE_PLACES_MAX;
+}
+
+static void grow(struct window *window)
+{
+    if ((is_in_use(window) || window->size < WINDOW_INITIAL) && window->size < WINDOW_MAX &&
+        (window->halved_ms == 0 || ++window->n_quick >= window->size)) {
+        window->size++;
+        window->n_quick = 0;
+    }
+}
+
+void window_on_outcome(struct window *window, uint32_t n_places, uint64_t sent_ms, uint64_t now_ms)
 {
     uint64_t latency_ms = now_ms - sent_ms + 1;
 
@@ -38,11 +54,10 @@ void window_on_outcome(struct window *window, uint64_t sent_ms, uint64_t now_ms)
         window->halved_ms = 0;
     if (is_late(window, latency_ms)) {
         window_on_abandoned(window, sent_ms, now_ms);
-    } else if ((is_in_use(window) || window->size < WINDOW_INITIAL) && window->size < WINDOW_MAX &&
-               (window->halved_ms == 0 || ++window->n_quick >= window->size)) {
-        window->size++;
-        window->n_quick = 0;
+        return;
     }
+    for (uint32_t i = 0; i < n_places; i++)
+        grow(window);
 }
 
 void window_on_busy(struct window *window, uint64_t sent_ms, uint64_t now_ms)

@@ -3,6 +3,7 @@
 import asyncio
 import collections
 import concurrent.futures
+import functools
 import json
 import os
 import re
@@ -10,6 +11,7 @@ import shutil
 import signal
 import subprocess
 import tempfile
+import time
 import urllib.request
 from pathlib import Path
 
@@ -159,9 +161,18 @@ class Crowd(Case):
         self.until(lambda: not says_full() and places_left() > 0, "free places")
 
     def test_a_backlog_waits_in_the_client(self):
+        self.flood_without_quorum(lambda i: {"request_id": f"b{i}", "timeout": 3}, 199)
+
+    def test_a_backlog_of_full_bundles_waits_in_the_client(self):
+        """The first window has 16 places of 25 events. The last bundle may overfill it.
+        All calls end at the same time, so that none takes the place of another."""
+        end_s = functools.cache(lambda: time.monotonic() + 6)
+        self.flood_without_quorum(lambda i: {"timeout": end_s() - time.monotonic()}, 500)
+
+    def flood_without_quorum(self, options_of, n_undecided_max):
         async def put(session, i):
             try:
-                await session.objects.put(f"{self.name}/{i}", "", request_id=f"b{i}", timeout=3)
+                await session.objects.put(f"{self.name}/{i}", "", **options_of(i))
             except apm2.Error as error:
                 return error.name
             return "OK"
@@ -179,7 +190,7 @@ class Crowd(Case):
 
         results = asyncio.run(flood())
         counts = collections.Counter(results)
-        self.assertLess(counts["UNDECIDED"], 200, counts)
+        self.assertLessEqual(counts["UNDECIDED"], n_undecided_max, counts)
         self.assertEqual(set(counts) - {"BUSY", "TIMED_OUT"}, {"UNDECIDED"})
         self.other.objects.put(self.name, "after")
         written = [each.name.rsplit("/", 1)[1] for each in self.other.objects.list(self.name + "/")]

@@ -66,7 +66,7 @@ static uint64_t run_rounds(struct window *window, uint64_t *now_ms, uint64_t bas
         *now_ms += latency_ms;
         for (uint32_t n = window->size; n > 0; n--) {
             window->n_used = window->size;
-            window_on_outcome(window, sent_ms, *now_ms);
+            window_on_outcome(window, 1, sent_ms, *now_ms);
         }
         longest_ms = round < 20 ? 0 : later_ms(longest_ms, latency_ms);
     }
@@ -102,10 +102,26 @@ START_TEST(one_burst_of_refusals_halves_it_once)
 }
 END_TEST
 
+START_TEST(full_bundles_take_more_places_and_open_the_window_as_fast)
+{
+    struct window window = {.size = 16, .n_used = 16};
+
+    ck_assert_uint_eq(window_places(1), 1);
+    ck_assert_uint_eq(window_places(25), 1);
+    ck_assert_uint_eq(window_places(26), 2);
+    ck_assert_uint_eq(window_places(100), 4);
+    ck_assert_uint_eq(window_places(1000), 4);
+    for (uint32_t i = 0; i < 4; i++)
+        window_on_outcome(&window, 4, NOW, NOW + 10);
+    ck_assert_uint_eq(window.size, 32);
+}
+END_TEST
+
 UNIT_MAIN("flow", NULL, NULL, {
     tcase_add_test(tc, the_allowance_follows_the_network);
     tcase_add_test(tc, pauses_grow_and_differ);
     tcase_add_test(tc, a_distant_node_gets_time_and_a_dead_one_is_passed_over);
     tcase_add_loop_test(tc, the_window_bounds_the_queue_at_any_distance, 0, 2);
     tcase_add_test(tc, one_burst_of_refusals_halves_it_once);
+    tcase_add_test(tc, full_bundles_take_more_places_and_open_the_window_as_fast);
 })
