@@ -16,7 +16,8 @@
 
 #define JSON_COST_PER_BYTE 7u
 #define JSON_COST_BASE 49152u
-/* In its place for what a person hands in: a genesis with all validators, or the most changes. */
+/* In its place for documents that are read one at a time: a genesis with all validators, a
+ * transaction with the most changes, a proof, or an issuer's keys. */
 #define JSON_COST_INPUT 1048576u
 /* In its place for a text that may hold a step's payload: 4,096 values of the costliest kind. */
 #define JSON_COST_PAYLOAD (JSON_COST_BASE + 4096u * 576u)
