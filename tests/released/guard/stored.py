@@ -14,6 +14,7 @@ from scenario_0_2 import PRUNED_NODE
 
 # Its grant was acknowledged, and is in the journals but in no database.
 JOURNAL_LEASE = "db/only-in-the-journal"
+ASK_VALIDATORS = "consensus validators --node n1"
 
 # Fields that describe the running program or are text for people, and not what was stored.
 NOT_STORED = {
@@ -53,7 +54,8 @@ class Opening:
 
     def __init__(self, work, build, fixture):
         # Leases, capabilities and proposals expire, so the fixture is always a minute old.
-        work.set_clock(fixture.made_s + 60, build)
+        self.opened_s = fixture.made_s + 60
+        work.set_clock(self.opened_s, build)
         self.cluster = RestoredCluster(work, build, fixture)
         self.is_of_0_2 = fixture.is_of_0_2
         self.is_of_0_3 = fixture.is_of_0_3
@@ -108,6 +110,7 @@ class Opening:
         # Without their files, n1 executes every block, and the pruned node starts from its base.
         for node in ("n1", stored_0_2.PRUNED_NODE) if self.is_of_0_2 else ():
             shutil.rmtree(self.cluster.dir / node / "data/states")
+        self.cluster.work.set_clock(self.opened_s, self.cluster.build)
         self.cluster.start("n1", self.cluster.build)
 
         def replayed():
@@ -128,10 +131,11 @@ class Opening:
         exits = re.findall(r".* event=(?:crash|keeps_failing) .*consensus.*", log)
         return errors[:3] + exits[:1] if exits else []
 
-    def start_the_others(self):
-        for node in self.cluster.nodes[1:]:
+    def start_the_others(self, but=None):
+        nodes = [node for node in self.cluster.nodes if node != but]
+        for node in nodes[1:]:
             self.cluster.start(node, self.cluster.build)
-        self.cluster.wait_for_agreement(self.cluster.nodes)
+        self.cluster.wait_for_agreement(nodes)
         wait_until(lambda: self.cluster.run("lease", "get", JOURNAL_LEASE), 20)
 
     def questions(self):
@@ -220,6 +224,15 @@ def refill(cluster):
     cluster.run("ledger", "verify-chain", "--node", PRUNED_NODE)
 
 
+def checks_of(fixture):
+    """Stored request ids lapse after five minutes, so the checks that repeat them come first."""
+    checks = stored_0_2.CHECKS if fixture.is_of_0_2 else {}
+    checks = checks | (stored_0_3.CHECKS if fixture.is_of_0_3 else {})
+    checks = checks | (stored_0_4.CHECKS if fixture.is_of_0_4 else {})
+    urgent = stored_0_3.continue_observations, stored_0_4.continue_observations
+    return sorted(checks.items(), key=lambda row: row[1] not in urgent)
+
+
 def check_release(report, build, fixture, only_replays=False):
     name = fixture.name
     with Workspace() as work:
@@ -239,17 +252,24 @@ def check_release(report, build, fixture, only_replays=False):
             compare(released["replay"], opening.replay(height))
         if only_replays:
             return
-        with report.step(f"{name}: all nodes vote, and commit what only the journals had"):
-            opening.start_the_others()
-        # The next anchor changes the state, and stored request ids lapse after five minutes.
+        # After 30 s, a node that has pruned the last anchor asks for a new one, which changes the
+        # answers.
+        late_node = PRUNED_NODE if fixture.is_of_0_3 else None
+        with report.step(f"{name}: the nodes vote, and commit what only the journals had"):
+            opening.start_the_others(but=late_node)
+        validators = {ASK_VALIDATORS: released["cluster"].pop(ASK_VALIDATORS)}
         # Records never change, so the many questions about them come last.
         records = {q: a for q, a in released["cluster"].items() if q.startswith("event get ")}
         state = {q: a for q, a in released["cluster"].items() if q not in records}
         with report.check(f"{name}: {len(state)} answers are those of the release"):
             wait_until(lambda: compare(state, opening.answers(state)), 5)
-        checks = stored_0_2.CHECKS if fixture.is_of_0_2 else {}
-        checks = checks | (stored_0_3.CHECKS if fixture.is_of_0_3 else {})
-        for title, check in (checks | (stored_0_4.CHECKS if fixture.is_of_0_4 else {})).items():
+        if late_node:
+            with report.step(f"{name}: the pruned node votes too"):
+                cluster.start(late_node, build)
+                cluster.wait_for_agreement(cluster.nodes)
+        with report.check(f"{name}: the validators are those of the release"):
+            wait_until(lambda: compare(validators, opening.answers(validators)), 20)
+        for title, check in checks_of(fixture):
             with report.check(f"{name}: {title}"):
                 check(cluster)
         with report.check(f"{name}: for {len(records)} records, answers are those of the release"):
