@@ -19,6 +19,15 @@ done
 must curl -sf -d '{"key": "YQ=="}' "$ETCD_URL/v3/kv/put?[1-300]"
 patroni_up "${ETCD_URL#http://}"
 primary=$said
+# Patroni's leases have to outlast the comparisons and the refused imports, however long they take.
+answers 200 true "$ETCD_URL" lease/leases '{}'
+renewals=$(jq -c '.leases[]' "$WORK/answer")
+while sleep 1; do
+    for renewal in $renewals; do
+        curl -s -m 10 -o /dev/null -d "$renewal" "$ETCD_URL/v3/lease/keepalive"
+    done
+done &
+at_exit kill $!
 patroni_do pause
 contents() { # URL
     local key
