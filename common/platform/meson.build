@@ -3,6 +3,7 @@ platform_sources = files(
   'os/beat.c', 'os/memory_limit.c', 'os/socket_loan.c',
   'os/blocking_call.c', 'os/buf.c', 'os/clock.c', 'os/descriptors.c', 'os/disk_room.c', 'os/draft_file.c', 'os/explain.c', 'os/file.c', 'os/file_note.c', 'os/lock.c', 'os/log.c', 'os/loop.c',
   'os/heap_trim.c', 'os/import_table.c', 'os/listener.c', 'os/mem.c', 'os/new_file.c', 'os/slot_file.c', 'os/supervisor.c', 'os/text_file.c', 'os/thread.c',
+  'os/text_flaw.c',
   'json/canonical_json.c', 'json/edits_json.c', 'json/event_json.c', 'json/json_field.c', 'json/json_file.c',
   'json/json_input.c', 'json/json_read.c', 'json/json_split.c', 'json/msgpack_json.c', 'json/row_json.c',
   'keys/caller_file.c', 'keys/oidc_rule.c',
@@ -46,7 +47,7 @@ node_platform_sources = files(
   'json/yaml_input.c', 'schema/definition_file.c', 'schema/schema_locate.c', 'schema/schema_rewrite.c',
   'schema/schema_share.c', 'schema/schema_translate.c', 'schema/schema_tree.c',
   'schema/definition_retire.c',
-  'os/text_flaw.c', 'schema/keyword_guess.c', 'schema/schema_universal.c',
+  'schema/keyword_guess.c', 'schema/schema_universal.c',
   'metric/metric.c', 'metric/metric_mirror.c', 'metric/metric_print.c', 'metric/metric_process.c',
   'metric/metric_window.c',
   'net/http_client.c', 'net/issuer_fetch.c',
@@ -102,12 +103,14 @@ platform_sources += custom_target('shipped_definitions',
   output: 'shipped_definitions.c',
   command: ['sh', '@INPUT0@', '@OUTPUT@', 'common/platform/schema/definition_json.h',
     'shipped_definition', shipped_definitions])
+# libapm2 links only this part, so that every build notices a source that pip's build would lack.
+client_deps = [sodium, crypto, zmq, jansson, threads, math]
+client_platform = static_library('client_platform', platform_sources, kernel_schemas_c,
+  c_pch: is_python_package ? [] : precompiled,
+  include_directories: root_inc, dependencies: client_deps)
+client_platform_dep = declare_dependency(link_with: [client_platform, common_pure, common_signature],
+  include_directories: root_inc, dependencies: client_deps)
 if is_python_package
-  client_deps = [sodium, crypto, zmq, jansson, threads, math]
-  client_platform = static_library('client_platform', platform_sources, kernel_schemas_c,
-    include_directories: root_inc, dependencies: client_deps)
-  platform_dep = declare_dependency(link_with: [client_platform, common_pure, common_signature],
-    include_directories: root_inc, dependencies: client_deps)
   subdir_done()
 endif
 migrations = custom_target('migrations',
@@ -125,10 +128,10 @@ migrations = custom_target('migrations',
     '../../schemas/sql/0017_reserve_noise.sql'],
   command: [find_program('../../schemas/sql/embed.sh'), '@OUTPUT@', '@INPUT@'])
 platform_deps = [sodium, crypto, zmq, pq, yaml, jansson, microhttpd, curl, systemd, threads, math]
-common_platform = static_library('common_platform', platform_sources, node_platform_sources,
-  kernel_schemas_c, migrations,
+common_platform = static_library('common_platform', node_platform_sources, migrations,
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
   c_pch: precompiled,
   include_directories: root_inc, dependencies: platform_deps, link_with: common_pure)
-platform_dep = declare_dependency(link_with: [common_platform, common_pure, common_signature],
+platform_dep = declare_dependency(
+  link_with: [common_platform, client_platform, common_pure, common_signature],
   include_directories: root_inc, dependencies: platform_deps)
