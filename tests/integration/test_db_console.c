@@ -54,6 +54,30 @@ START_TEST(only_the_patient_wait_for_long_work)
 }
 END_TEST
 
+/* In an open transaction, and in one that has failed. */
+START_TEST(a_reset_session_holds_no_lock_and_commits_durably)
+{
+    const struct db_console_setup setup = {.conninfo = conninfo, .program = "pruner"};
+    struct db_console *console = NULL;
+    ck_assert_int_eq(db_console_open(&setup, &console, NULL), APM_OK);
+    PQclear(db_console_run(console, "SET synchronous_commit = off; SELECT pg_advisory_lock(1)"));
+    PQclear(db_console_run(console, _i == 0 ? "BEGIN; SELECT pg_advisory_xact_lock(2)"
+                                            : "BEGIN; SELECT 1 / 0"));
+    db_console_reset(&console);
+    ck_assert_ptr_nonnull(console);
+    PGresult *found =
+        db_console_run(console, "SELECT current_setting('synchronous_commit'),"
+                                " count(*) FROM pg_locks WHERE locktype = 'advisory'");
+    ck_assert_str_eq(PQgetvalue(found, 0, 0), "on");
+    ck_assert_str_eq(PQgetvalue(found, 0, 1), "0");
+    PQclear(found);
+
+    PQclear(db_console_run(console, "SELECT pg_terminate_backend(pg_backend_pid())"));
+    db_console_reset(&console);
+    ck_assert_ptr_null(console);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("db_console");
@@ -62,6 +86,7 @@ int main(void)
     tcase_add_checked_fixture(tc, fresh, NULL);
     tcase_add_loop_test(tc, who_holds_the_lock_is_named, 0, 2);
     tcase_add_loop_test(tc, only_the_patient_wait_for_long_work, 0, 2);
+    tcase_add_loop_test(tc, a_reset_session_holds_no_lock_and_commits_durably, 0, 2);
     suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);
 }

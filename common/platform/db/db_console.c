@@ -98,8 +98,7 @@ static enum apm_err await_connection(const struct db_console_setup *setup, PGcon
     if (wait_for(db_open_fd(open), deadline_ms))
         err = db_open_take(open, ret_conn, detail);
     db_open_end(&open);
-    /* Commands exit with one code whenever they get no connection, also for a malformed string. */
-    return err == APM_OK ? APM_OK : explain(ret_detail, APM_ERR_DB_UNREACHABLE, "%s", detail);
+    return err == APM_OK ? APM_OK : explain(ret_detail, err, "%s", detail);
 }
 
 static enum apm_err connect_console(const struct db_console_setup *setup, PGconn **ret_conn,
@@ -117,18 +116,44 @@ static enum apm_err connect_console(const struct db_console_setup *setup, PGconn
     return err;
 }
 
+void db_console_reset(struct db_console **console)
+{
+    if (*console == NULL)
+        return;
+    const bool is_idle = PQtransactionStatus((*console)->conn) == PQTRANS_IDLE ||
+                         db_console_do(*console, "ROLLBACK", NULL) == APM_OK;
+    if (!is_idle || db_console_do(*console, "DISCARD ALL", NULL) != APM_OK ||
+        db_console_do(*console, db_open_session_sql((*console)->conn), NULL) != APM_OK)
+        db_console_close(console);
+}
+
+enum apm_err db_console_reopen(const struct db_console_setup *setup, struct db_console **console,
+                               struct error_detail *ret_detail)
+{
+    struct db_console next = {.setup = *setup};
+    if (setup->timeout_ms == 0)
+        next.setup.timeout_ms = DB_CONSOLE_PATIENCE_MS;
+    enum apm_err err = connect_console(&next.setup, &next.conn, ret_detail);
+    if (err == APM_ERR_NO_SPACE && *console != NULL) {
+        (*console)->setup = next.setup;
+        if (db_console_do(*console, "SELECT 1", NULL) == APM_OK)
+            return APM_OK;
+    }
+    db_console_close(console);
+    if (err != APM_OK)
+        return err;
+    *console = mem_new(1, sizeof(next));
+    **console = next;
+    return APM_OK;
+}
+
 enum apm_err db_console_open(const struct db_console_setup *setup, struct db_console **ret_console,
                              struct error_detail *ret_detail)
 {
-    struct db_console *console = mem_new(1, sizeof(*console));
-    console->setup = *setup;
-    if (setup->timeout_ms == 0)
-        console->setup.timeout_ms = DB_CONSOLE_PATIENCE_MS;
-    enum apm_err err = connect_console(&console->setup, &console->conn, ret_detail);
-    if (err != APM_OK) {
-        free(console);
-        return err;
-    }
+    struct db_console *console = NULL;
+    /* Commands exit with one code whenever they get no connection, also for a malformed string. */
+    if (db_console_reopen(setup, &console, ret_detail) != APM_OK)
+        return APM_ERR_DB_UNREACHABLE;
     *ret_console = console;
     return APM_OK;
 }

@@ -31,10 +31,17 @@ struct db_console_setup {
 
 struct db_console;
 
-/* DB_UNREACHABLE with the reason, or CONFIG for a malformed connection string. */
+/* DB_UNREACHABLE with the reason. */
 WARN_UNUSED enum apm_err db_console_open(const struct db_console_setup *setup,
                                          struct db_console **ret_console,
                                          struct error_detail *ret_detail);
+/* Replaces `*console`, which may be NULL, with a new session. If the server's disk is too full for
+ * that, the old session is kept. Fails as db_open_take, and then leaves NULL. */
+WARN_UNUSED enum apm_err db_console_reopen(const struct db_console_setup *setup,
+                                           struct db_console **console,
+                                           struct error_detail *ret_detail);
+/* Rolls back, and makes the session like a new one. Closes it if that fails. NULL is fine. */
+void db_console_reset(struct db_console **console);
 void db_console_close(struct db_console **console);
 
 /* False: a connection pooler stands between, with which the services do not work. */

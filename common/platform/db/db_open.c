@@ -12,6 +12,9 @@
 #include "common/pure/base/one_line.h"
 
 #define POSTGRES_17 170000
+/* A new session rewrites the cache of the catalog if a vacuum or a restart has deleted it. libpq
+ * has no SQLSTATE for a failed connection, but the server never translates this message. */
+#define NO_ROOM_FOR_SESSION "could not write init file"
 
 /* The statement time-out goes first, so that it cannot cancel the rest. Waiting for the fence's row
  * and then reading what its last owner wrote needs "read committed". */
@@ -60,11 +63,15 @@ static PGconn *connect_to(const struct db_open *open, const char *kind_of_sessio
     return conn;
 }
 
+const char *db_open_session_sql(const PGconn *conn)
+{
+    return PQserverVersion(conn) >= POSTGRES_17 ? "SET transaction_timeout = 0; " SESSION_SQL
+                                                : SESSION_SQL;
+}
+
 static bool set_up_session(PGconn *conn)
 {
-    bool is_17 = PQserverVersion(conn) >= POSTGRES_17;
-    PGresult *result =
-        PQexec(conn, is_17 ? "SET transaction_timeout = 0; " SESSION_SQL : SESSION_SQL);
+    PGresult *result = PQexec(conn, db_open_session_sql(conn));
     bool is_set = PQresultStatus(result) == PGRES_TUPLES_OK;
     PQclear(result);
     return is_set;
@@ -76,7 +83,9 @@ static void note_failure(struct db_open *open)
     const char *doubt = conninfo_doubt(open->conn);
     struct buf lines;
 
-    open->err = APM_ERR_DB_UNREACHABLE;
+    open->err = strstr(PQerrorMessage(open->conn), NO_ROOM_FOR_SESSION) != NULL
+                    ? APM_ERR_NO_SPACE
+                    : APM_ERR_DB_UNREACHABLE;
     if (doubt != NULL) {
         (void)snprintf(open->detail, sizeof(open->detail),
                        "the connection failed, and the reason is withheld because the connection's "
@@ -85,6 +94,8 @@ static void note_failure(struct db_open *open)
         return;
     }
     buf_init(&lines, 16u * KIB);
+    if (open->err == APM_ERR_NO_SPACE)
+        buf_printf(&lines, "PostgreSQL needs 1 MiB free on its disk to start a session: ");
     for (const char *line = PQerrorMessage(open->conn); *line != 0;) {
         size_t size = strcspn(line, "\n");
         size += line[size] == '\n';

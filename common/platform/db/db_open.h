@@ -35,10 +35,13 @@ struct db_open *db_open_start(const struct db_target *target);
 int db_open_fd(const struct db_open *open);
 bool db_open_is_done(const struct db_open *open);
 
-/* Only once it is done. CONFIG: the connection string has a flaw. DB_UNREACHABLE: anything else.
- * The detail never holds a password. */
+/* Only once it is done. CONFIG: the connection string has a flaw. NO_SPACE: the server's disk is
+ * too full for a new session. DB_UNREACHABLE: anything else. The detail never holds a password. */
 WARN_UNUSED enum apm_err db_open_take(struct db_open *open, PGconn **ret_conn,
                                       char ret_detail[DB_DETAIL_MAX]);
+
+/* The statements with which every session starts. */
+const char *db_open_session_sql(const PGconn *conn);
 
 /* At any time. NULL is fine. */
 void db_open_end(struct db_open **open);

@@ -13,6 +13,13 @@ enum apm_err ledger_console_open(const struct db_console_setup *setup,
     return explained(db_console_open(setup, ret_console, &why), &why, ret_error);
 }
 
+enum apm_err ledger_console_reopen(const struct db_console_setup *setup,
+                                   struct db_console **console, struct ledger_error *ret_error)
+{
+    struct error_detail why;
+    return explained(db_console_reopen(setup, console, &why), &why, ret_error);
+}
+
 enum apm_err ledger_console_do(struct db_console *console, const char *sql,
                                struct ledger_error *ret_error)
 {

@@ -10,6 +10,9 @@
 WARN_UNUSED enum apm_err ledger_console_open(const struct db_console_setup *setup,
                                              struct db_console **ret_console,
                                              struct ledger_error *ret_error);
+WARN_UNUSED enum apm_err ledger_console_reopen(const struct db_console_setup *setup,
+                                               struct db_console **console,
+                                               struct ledger_error *ret_error);
 WARN_UNUSED enum apm_err ledger_console_do(struct db_console *console, const char *sql,
                                            struct ledger_error *ret_error);
 /* As db_console_query. */
