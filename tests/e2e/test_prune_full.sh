@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The disks of two databases are full to the last byte, so nothing is decided. A retention and
 # `ledger prune` bring both nodes back, also the one that was restarted. No file is deleted by hand.
-# A node with a full disk can also join by state.
+# A node with a full disk can also join by state. If PostgreSQL has no room to start a session, a
+# running node still prunes, and a restarted one says how much to free.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/pruning.sh"
@@ -25,7 +26,25 @@ move_to_small_disk() {
     at_exit unmount_database "$1"
     cp -a "$E2E_DIR/pg-$1/." "$pg/"
     ln -s "$E2E_DIR/wal-$1" "$pg/pg_wal"
+    # The test decides when the catalog's cache is lost.
+    echo 'autovacuum = off' >>"$pg/postgresql.auto.conf"
     must apm2 dev restart "$1"
+}
+
+fill_disk() {
+    cat /dev/zero >>"$DIR/$1/pg/ballast" 2>/dev/null
+}
+
+# PostgreSQL deletes this cache when it vacuums a catalog, and new sessions then fail until one
+# can write it again. Here the file is renamed, as if a table had taken its space at once.
+lose_catalog_cache() {
+    local file
+    for file in "$DIR/$1"/pg/base/*/pg_internal.init; do
+        mv "$file" "$file-lost"
+    done
+    fill_disk "$1"
+    tolerant query "$1" 'SELECT 1' >"$WORK/said" 2>&1 && fail "$1's database starts a session"
+    said 'could not write init file'
 }
 
 put() { # TIMEOUT [NAME]
@@ -51,19 +70,29 @@ done
 assert_agreement
 for node in n3 n4; do
     wait_until 60 "$node holds a reserve" has_reserve $node
-    cat /dev/zero >"$DIR/$node/pg/ballast" 2>/dev/null
+    fill_disk $node
 done
 wait_until 60 "n3 names its full disk" is_full n3
 wait_until 60 "n4 names its full disk" is_full n4
 
+reserve=$DIR/n3/pg/$(query n3 "SELECT pg_relation_filepath('disk_reserve')")
+lose_catalog_cache n3
 configure n3 ledger_retention=30d
 prune n3
 said 'the disk of the database is still full'
-has_reserve n3 || fail "the reserve is spent for nothing"
+(($(stat -c %s "$reserve") > 4000000)) || fail "the reserve is spent for nothing"
 
+lose_catalog_cache n4
 old=$(kill_service n4 consensus)
 is_new() { [[ $(service_pid n4 consensus) != "$old" ]] && is_full n4; }
 wait_until 60 "n4 has restarted" is_new
+configure n4 ledger_retention=30d
+apm2 --node n4 ledger prune >"$WORK/said" 2>&1 && fail "n4 prunes without a connection"
+said 'needs 1 MiB free'
+# With the cache back and still no byte free, the refused attempt must not have cost the reserve.
+for file in "$DIR"/n4/pg/base/*/pg_internal.init-lost; do
+    mv "$file" "${file%-lost}"
+done
 note "loading=$(field n4 loading)"
 for node in n3 n4; do
     configure $node ledger_retention=300KiB ledger_min_age=0s ledger_min_blocks=5
@@ -86,7 +115,7 @@ rm "$DIR"/n[34]/pg/ballast
 wait_until 60 "n4 holds a reserve again" has_reserve n4
 missed=$(($(field n4 height) + 10))
 must apm2 service stop consensus --node n4
-cat /dev/zero >"$DIR/n4/pg/ballast" 2>/dev/null
+fill_disk n4
 for i in {1..60}; do
     must put 60s "value$i"
 done

@@ -27,6 +27,7 @@ static void release(void *work)
 {
     struct prune_job *job = work;
 
+    db_console_close(&job->console);
     history_fetch_destroy(&job->fetch);
     free(job->conninfo);
     free(job->archive);
@@ -109,10 +110,11 @@ static void run(void *work)
 
     /* On Linux this concerns only the thread, and those that it starts. */
     (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICENESS);
-    job->err = ledger_console_open(&setup, &plan.console, &job->error);
+    job->err = ledger_console_reopen(&setup, &job->console, &job->error);
+    plan.console = job->console;
     if (job->err == APM_OK)
         job->err = work_on(job, &plan);
-    db_console_close(&plan.console);
+    db_console_reset(&job->console);
 }
 
 struct blocking_call *prune_job_start(struct prune_job *job)

@@ -23,7 +23,8 @@ struct prune_job {
     uint64_t state_bytes, free_bytes; /* for ledger_reserve_fill */
     struct history_fetch *fetch;      /* of a refill; owned */
     uint64_t peers;                   /* that it tries, a bit each */
-    uint32_t peer; /* it begins after this one, and leaves here the one that served */
+    uint32_t peer;              /* it begins after this one, and leaves here the one that served */
+    struct db_console *console; /* owned: the last job's session or NULL, and then its own */
 
     /* The caller reads `progress` at any time, and the rest once the call is done. */
     struct prune_progress progress;

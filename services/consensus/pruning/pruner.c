@@ -165,6 +165,8 @@ struct prune_job *pruner_new_job(const struct pruner *pruner, enum prune_job_kin
 
 bool pruner_start_job(struct pruner *pruner, struct prune_job *job, enum pass_stage stage)
 {
+    job->console = pruner->console;
+    pruner->console = NULL;
     pruner->call = prune_job_start(job);
     if (pruner->call == NULL)
         return false;
@@ -204,6 +206,10 @@ void pruner_take_floor(struct pruner *pruner)
 
 void pruner_end_job(struct pruner *pruner)
 {
+    if (blocking_call_is_done(pruner->call)) {
+        pruner->console = pruner->job->console;
+        pruner->job->console = NULL;
+    }
     pruner->job->progress.is_cancelled = true;
     if (pruner->job->fetch != NULL)
         loop_remove_fd(pruner->env->loop, history_fetch_fd(pruner->job->fetch));
@@ -412,4 +418,5 @@ void pruner_stop(struct pruner *pruner)
 {
     if (pruner->call != NULL)
         pruner_end_job(pruner);
+    db_console_close(&pruner->console);
 }

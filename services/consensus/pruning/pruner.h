@@ -68,6 +68,8 @@ struct pruner {
     struct pass asked;      /* the last finished one that an operator asked for */
     struct blocking_call *call;
     struct prune_job *job; /* the call's */
+    /* The last job's session, because PostgreSQL may refuse a new one when its disk is full. */
+    struct db_console *console;
 
     bool is_asked; /* the next pass is an operator's, with this compaction: */
     enum prune_compaction compaction;

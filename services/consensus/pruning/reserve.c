@@ -20,7 +20,11 @@ static void end(struct pruner *pruner, uint64_t now_ms)
 
     if (job->err != APM_OK)
         LOG_WARN("reserve_unchanged", F_STR("why", job->error.message));
-    if (job->kind == JOB_RELEASE) {
+    if (job->kind == JOB_RELEASE && job->err != APM_OK) {
+        /* The operator gets the cause, and can try again. */
+        pruner->asked = (struct pass){.number = ++pruner->pass.number, .error = job->error};
+        pruner->is_asked = false;
+    } else if (job->kind == JOB_RELEASE) {
         pruner->is_released = true;
         store_forget_full(pruner->store);
         reserve_pause(pruner, now_ms);
