@@ -10,7 +10,7 @@
 struct pg_conn {
     int fd;
     struct descriptor *socket;
-    bool is_broken, is_pipeline;
+    bool is_broken, is_pipeline, is_in_transaction;
     bool owes_null; /* PQgetResult ends each statement's results with it */
     uint32_t n_expected;
     struct sql_request *unsent;
@@ -42,6 +42,13 @@ void PQfinish(PGconn *conn)
 ConnStatusType PQstatus(const PGconn *conn)
 {
     return conn->is_broken ? CONNECTION_BAD : CONNECTION_OK;
+}
+
+PGTransactionStatusType PQtransactionStatus(const PGconn *conn)
+{
+    if (conn->is_broken)
+        return PQTRANS_UNKNOWN;
+    return conn->is_in_transaction ? PQTRANS_INTRANS : PQTRANS_IDLE;
 }
 
 char *PQerrorMessage(const PGconn *conn)
@@ -189,6 +196,7 @@ PGresult *PQgetResult(PGconn *conn)
         result->status = PGRES_FATAL_ERROR;
     }
     conn->results = result->next;
+    conn->is_in_transaction = result->is_in_transaction;
     conn->n_expected--;
     conn->owes_null = result->status != PGRES_PIPELINE_SYNC;
     return result;

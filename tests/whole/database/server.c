@@ -270,6 +270,9 @@ static bool run_on_session(struct backend *backend, const char *text, struct pg_
         sql_emit(&call, TUPLE(NULL_CELL));
     } else if (begins(text, "SET LOCAL synchronous_commit = on")) {
         backend->must_sync = true;
+    } else if (begins(text, "DISCARD ALL")) {
+        MUST(!backend->has_begun);
+        backend->is_asynchronous = false;
     } else if (begins(text, "SET ")) {
         backend->is_asynchronous |= strstr(text, "synchronous_commit = off") != NULL;
     } else {
@@ -296,6 +299,7 @@ static struct pg_result *answer(struct backend *backend, const struct sql_reques
         result->status = PGRES_FATAL_ERROR;
         backend->has_failed = true;
     }
+    result->is_in_transaction = backend->has_begun;
     return result;
 }
 

@@ -48,6 +48,7 @@ struct sql_request {
 struct pg_result {
     struct pg_result *next;
     ExecStatusType status;
+    bool is_in_transaction; /* the session, after this request */
     struct sql_result sql;
     char tag[24], n_changed[24];
 };
