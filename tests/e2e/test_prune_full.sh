@@ -5,6 +5,7 @@
 # running node still prunes, and a restarted one says how much to free.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/expect.sh"
 . "$(dirname "$0")/pruning.sh"
 
 ((EUID == 0)) || skip "needs root for a small file system"
@@ -87,8 +88,10 @@ old=$(kill_service n4 consensus)
 is_new() { [[ $(service_pid n4 consensus) != "$old" ]] && is_full n4; }
 wait_until 60 "n4 has restarted" is_new
 configure n4 ledger_retention=30d
-apm2 --node n4 ledger prune >"$WORK/said" 2>&1 && fail "n4 prunes without a connection"
+expect 69 apm2 --node n4 ledger prune
 said 'needs 1 MiB free'
+said 'make room on that disk'
+lacks 'block 0' "$WORK/said" || fail "n4 names a floor that it does not know: $(<"$WORK/said")"
 # With the cache back and still no byte free, the refused attempt must not have cost the reserve.
 for file in "$DIR"/n4/pg/base/*/pg_internal.init-lost; do
     mv "$file" "${file%-lost}"

@@ -140,8 +140,9 @@ enum apm_err db_console_reopen(const struct db_console_setup *setup, struct db_c
             return APM_OK;
     }
     db_console_close(console);
+    /* Commands exit with one code whenever they get no connection, also for a malformed string. */
     if (err != APM_OK)
-        return err;
+        return APM_ERR_DB_UNREACHABLE;
     *console = mem_new(1, sizeof(next));
     **console = next;
     return APM_OK;
@@ -151,11 +152,10 @@ enum apm_err db_console_open(const struct db_console_setup *setup, struct db_con
                              struct error_detail *ret_detail)
 {
     struct db_console *console = NULL;
-    /* Commands exit with one code whenever they get no connection, also for a malformed string. */
-    if (db_console_reopen(setup, &console, ret_detail) != APM_OK)
-        return APM_ERR_DB_UNREACHABLE;
-    *ret_console = console;
-    return APM_OK;
+    enum apm_err err = db_console_reopen(setup, &console, ret_detail);
+    if (err == APM_OK)
+        *ret_console = console;
+    return err;
 }
 
 void db_console_close(struct db_console **console)

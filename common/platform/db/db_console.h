@@ -36,7 +36,7 @@ WARN_UNUSED enum apm_err db_console_open(const struct db_console_setup *setup,
                                          struct db_console **ret_console,
                                          struct error_detail *ret_detail);
 /* Replaces `*console`, which may be NULL, with a new session. If the server's disk is too full for
- * that, the old session is kept. Fails as db_open_take, and then leaves NULL. */
+ * that, the old session is kept. Fails as db_console_open, and then leaves NULL. */
 WARN_UNUSED enum apm_err db_console_reopen(const struct db_console_setup *setup,
                                            struct db_console **console,
                                            struct error_detail *ret_detail);

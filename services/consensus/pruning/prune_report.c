@@ -28,13 +28,14 @@ static void set_u64(json_t *json, const char *name, uint64_t value)
     json_object_set_new(json, name, json_integer((json_int_t)value));
 }
 
-static const char *remedy_of(const struct ledger_error *error)
+static const char *remedy_of(const struct pruner *pruner, const struct ledger_error *error)
 {
     if (error->cause == LEDGER_CAUSE_ARCHIVE_FOLDER)
         return "mount, create or clear the folder of ledger_archive, then: apm2 ledger prune";
     if (error->cause == LEDGER_CAUSE_ARCHIVE_FILE)
         return "move that file out of the archive, then: apm2 ledger prune";
-    if (error->err == APM_ERR_NO_SPACE)
+    if (error->err == APM_ERR_NO_SPACE ||
+        (error->err == APM_ERR_DB_UNREACHABLE && store_is_full(pruner->store)))
         return ROOM_COMMAND;
     if (error->err == APM_ERR_BUSY)
         return "apm2 ledger prune";
@@ -144,7 +145,7 @@ uint32_t pruner_notices(const struct pruner *pruner, struct prune_notice out[PRU
         return n;
     const struct ledger_error stoppage = pruner_stoppage(pruner);
     if (stoppage.err != APM_OK)
-        word(&out[n++], "pruning has stopped: ", stoppage.message, remedy_of(&stoppage));
+        word(&out[n++], "pruning has stopped: ", stoppage.message, remedy_of(pruner, &stoppage));
     if (!pruner->keeps_all && !pruner_has_rules(pruner))
         word(&out[n++], "ledger_retention has no effect: ", RULES_TEXT, RULES_COMMAND);
     const struct missing_history missing = refill_missing(pruner);
@@ -182,6 +183,22 @@ static enum apm_err refuse_down(const struct pruner *pruner, struct buf *body)
                    is_full ? "has a full disk, and needs some room first" : "does not answer",
                    store_detail(pruner->store));
     return refuse(body, APM_ERR_DB_UNREACHABLE, text, is_full ? ROOM_COMMAND : "apm2 doctor");
+}
+
+static enum apm_err refuse_failed(const struct pruner *pruner, struct buf *body)
+{
+    const struct pass *asked = &pruner->asked;
+    char text[sizeof(asked->error.message) + 64];
+
+    /* A loading node only releases its reserve. It may not have read its floor yet. */
+    if (pruner->driver->phase == NODE_LOADING) {
+        (void)snprintf(text, sizeof(text), "this node cannot release its disk reserve: %s",
+                       asked->error.message);
+        return refuse(body, APM_ERR_DB_UNREACHABLE, text, ROOM_COMMAND);
+    }
+    (void)snprintf(text, sizeof(text), "pruning has stopped at block %llu: %s",
+                   (unsigned long long)asked->floor, asked->error.message);
+    return refuse(body, asked->error.err, text, remedy_of(pruner, &asked->error));
 }
 
 static enum apm_err start(struct pruner *pruner, struct query_args *args, struct buf *ret_body)
@@ -245,7 +262,6 @@ enum apm_err query_prune(struct pruner *pruner, struct query_args *args, struct 
     const struct pass *asked = &pruner->asked;
     const uint64_t number = query_u64(args, "pass", 0);
     const bool is_full = store_is_full(pruner->store);
-    char text[sizeof(asked->error.message) + 64];
 
     if (!is_full && !pruner->is_asked && query_finds_it_loading(pruner->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
@@ -261,9 +277,7 @@ enum apm_err query_prune(struct pruner *pruner, struct query_args *args, struct 
         return admin_body(json_pack("{s:o}", "progress", progress_json(pruner)), ret_body);
     if (asked->error.err == APM_OK)
         return admin_body(json_pack("{s:o}", "result", result_json(pruner)), ret_body);
-    (void)snprintf(text, sizeof(text), "pruning has stopped at block %llu: %s",
-                   (unsigned long long)asked->floor, asked->error.message);
-    return refuse(ret_body, asked->error.err, text, remedy_of(&asked->error));
+    return refuse_failed(pruner, ret_body);
 }
 
 enum apm_err query_refill(struct pruner *pruner, struct query_args *args, struct buf *ret_body)
