@@ -2,7 +2,8 @@
 # The disks of two databases are full to the last byte, so nothing is decided. A retention and
 # `ledger prune` bring both nodes back, also the one that was restarted. No file is deleted by hand.
 # A node with a full disk can also join by state. If PostgreSQL has no room to start a session, a
-# running node still prunes, and a restarted one says how much to free.
+# running node still prunes, and a restarted one says how much to free. An idle node writes its
+# reserve again after a crash of PostgreSQL, and when space has been freed.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/expect.sh"
@@ -57,6 +58,14 @@ has_reserve() {
     [[ $(query "$1" "SELECT pg_relation_size('disk_reserve') > 4e6") == t ]]
 }
 
+reserve_digest() {
+    query "$1" 'SELECT md5(disk_reserve::text) FROM disk_reserve ORDER BY ctid LIMIT 1'
+}
+
+has_other_reserve() { # NODE DIGEST
+    has_reserve "$1" && [[ $(reserve_digest "$1") != "$2" ]]
+}
+
 is_full() {
     put 1s >/dev/null 2>&1
     has_notice "$1" 'the disk of the database is full'
@@ -69,6 +78,12 @@ for _ in {1..100}; do
     must put 60s
 done
 assert_agreement
+wait_until 60 "n3 holds a reserve" has_reserve n3
+sleep 12 # n3 has then fitted its reserve to the last state
+digest=$(reserve_digest n3)
+kill_service n3 postgresql >/dev/null
+wait_until 60 "n3 holds a reserve after the crash" has_other_reserve n3 "$digest"
+wait_until 60 "all four work" all_healthy
 for node in n3 n4; do
     wait_until 60 "$node holds a reserve" has_reserve $node
     fill_disk $node
@@ -114,6 +129,8 @@ done
 # n4 misses blocks that the others prune. It has nothing to prune itself, and only its reserve has
 # room for their state.
 configure n4 ledger_retention=30d
+fill_disk n4
+sleep 12 # n4 has then found no space for a reserve at its last state
 rm "$DIR"/n[34]/pg/ballast
 wait_until 60 "n4 holds a reserve again" has_reserve n4
 missed=$(($(field n4 height) + 10))

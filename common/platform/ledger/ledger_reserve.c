@@ -34,8 +34,10 @@ enum apm_err ledger_reserve_fill(struct db_console *console, uint64_t state_byte
                                      ret_error);
     const uint64_t wanted =
         state_bytes + (ledger / 8 < MARGIN_LEAST ? MARGIN_LEAST : lesser(ledger / 8, MARGIN_MOST));
-    if (err != APM_OK || held + PAGE_BYTES > wanted || wanted - held > free_bytes / 2)
+    if (err != APM_OK || held + PAGE_BYTES > wanted)
         return err;
+    if (wanted - held > free_bytes / 2)
+        return ledger_fail(ret_error, APM_ERR_BUSY, "the disk has too little space for a reserve");
     return ledger_console_ask(console, DB_QUERY(&grow, db_u64((wanted - held) / PAGE_BYTES)), NULL,
                               ret_error);
 }

@@ -396,7 +396,8 @@ uint64_t pruner_deadline(const struct pruner *pruner)
     uint64_t due_ms = CLOCK_NEVER;
 
     if (pruner->stage == PASS_NONE)
-        due_ms = earlier(next_pass_ms(pruner), refill_deadline(pruner));
+        due_ms = earlier(next_pass_ms(pruner),
+                         earlier(refill_deadline(pruner), reserve_deadline(pruner)));
     else if (pruner->stage == PASS_COPYING)
         due_ms = base_is_copying(pruner->states) ? pruner->copy_until_ms : 0;
     return earlier(due_ms, keepers_deadline(pruner));

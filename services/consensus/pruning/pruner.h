@@ -91,7 +91,7 @@ struct pruner {
         moved_ms; /* a number that changes as the work goes on, and when it last did */
 
     struct refill refill;
-    uint64_t reserved_height; /* of the state that the reserve was last fitted to */
+    uint64_t reserved_height; /* of the state that the reserve was last fitted to, or 0 */
     uint64_t reserve_due_ms;
     uint64_t reconnect_ms; /* after an urgent pass, the store may be down until then */
     bool is_released;      /* the reserve went to let the node load, and no pass has begun since */
@@ -143,6 +143,7 @@ void refill_restart(struct pruner *pruner);
 
 /* While no pass is under way, also while the node loads. */
 void reserve_turn(struct pruner *pruner, uint64_t now_ms);
+uint64_t reserve_deadline(const struct pruner *pruner);
 /* The reserve was given up. */
 void reserve_pause(struct pruner *pruner, uint64_t now_ms);
 

@@ -1,9 +1,11 @@
 /* When the reserve (ledger_reserve.h) is filled, and when a loading node gives it up. */
 #include "services/consensus/pruning/pruner.h"
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 
 #define REST_MS 10000u
+#define AFTER_FAILURE_MS 60000u
 /* The room that pruning has freed lies inside the tables, so a disk that cannot be seen may still
  * be full. */
 #define PAUSE_MS 3600000u
@@ -17,10 +19,15 @@ void reserve_pause(struct pruner *pruner, uint64_t now_ms)
 static void end(struct pruner *pruner, uint64_t now_ms)
 {
     const struct prune_job *job = pruner->job;
+    const bool has_failed = job->err != APM_OK && job->err != APM_ERR_BUSY;
 
-    if (job->err != APM_OK)
+    if (has_failed)
         LOG_WARN("reserve_unchanged", F_STR("why", job->error.message));
-    if (job->kind == JOB_RELEASE && job->err != APM_OK) {
+    if (job->kind == JOB_RESERVE && job->err != APM_OK) {
+        /* An idle cluster certifies no further state, so the next attempt cannot wait for one. */
+        pruner->reserved_height = 0;
+        pruner->reserve_due_ms = now_ms + (has_failed ? AFTER_FAILURE_MS : REST_MS);
+    } else if (job->kind == JOB_RELEASE && job->err != APM_OK) {
         /* The operator gets the cause, and can try again. */
         pruner->asked = (struct pass){.number = ++pruner->pass.number, .error = job->error};
         pruner->is_asked = false;
@@ -34,14 +41,24 @@ static void end(struct pruner *pruner, uint64_t now_ms)
 }
 
 /* Without a certified state nothing could be pruned, so no room is held either. */
+uint64_t reserve_deadline(const struct pruner *pruner)
+{
+    const uint64_t height = pruner_certified_height(pruner);
+
+    if (pruner->driver->phase != NODE_RUNNING || height == 0 || height == pruner->reserved_height ||
+        !pruner_has_rules(pruner) || !store_is_up(pruner->store) || store_is_full(pruner->store))
+        return CLOCK_NEVER;
+    return pruner->reserve_due_ms;
+}
+
 static void fill_if_due(struct pruner *pruner, uint64_t now_ms)
 {
-    const struct saved_state *state = state_book_certified(&pruner->states->book, 0);
-
-    if (state == NULL || state->manifest.height == pruner->reserved_height ||
-        now_ms < pruner->reserve_due_ms || !pruner_has_rules(pruner) ||
-        !store_is_up(pruner->store) || store_is_full(pruner->store))
+    /* The server may have crashed, which empties the reserve's unlogged table. */
+    if (!store_is_up(pruner->store) && !store_is_full(pruner->store))
+        pruner->reserved_height = 0;
+    if (now_ms < reserve_deadline(pruner))
         return;
+    const struct saved_state *state = state_book_certified(&pruner->states->book, 0);
     struct prune_job *job = pruner_new_job(pruner, JOB_RESERVE);
     job->state_bytes = state->manifest.size;
     job->free_bytes = pruner_free_bytes(pruner);
