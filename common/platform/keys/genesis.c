@@ -26,6 +26,19 @@ struct genesis *genesis_new(void)
 }
 #undef PARAMETER_DEFAULT
 
+/* Unused actors are nearly all of the struct. Leaving them out keeps their pages untouched. */
+struct genesis *genesis_clone(const struct genesis *genesis)
+{
+    const size_t head =
+        offsetof(struct genesis, actors) + genesis->n_actors * sizeof(*genesis->actors);
+    const size_t tail = offsetof(struct genesis, actors) + sizeof(genesis->actors);
+    struct genesis *copy = genesis_new();
+
+    memcpy(copy, genesis, head);
+    memcpy((uint8_t *)copy + tail, (const uint8_t *)genesis + tail, sizeof(*copy) - tail);
+    return copy;
+}
+
 void genesis_destroy(struct genesis **genesis)
 {
     free(*genesis);

@@ -106,8 +106,9 @@ struct genesis {
 /* What it allows of a bundle. */
 struct bundle_limits genesis_bundle_limits(const struct genesis *genesis);
 
-/* Zeroed but for parameters, rules_version. About 1 MiB: on the heap. */
+/* Zeroed but for parameters, rules_version. Nearly 2 MiB: on the heap. */
 struct genesis *genesis_new(void);
+struct genesis *genesis_clone(const struct genesis *genesis);
 void genesis_destroy(struct genesis **genesis);
 
 /* The document of a filled-in struct (all but the derived fields; cards in any

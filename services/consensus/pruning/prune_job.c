@@ -18,8 +18,7 @@ struct prune_job *prune_job_new(const struct genesis *genesis, const char *conni
 
     job->conninfo = mem_strdup(conninfo);
     job->archive = mem_strdup(archive);
-    job->genesis = genesis_new();
-    *job->genesis = *genesis;
+    job->genesis = genesis_clone(genesis);
     return job;
 }
 

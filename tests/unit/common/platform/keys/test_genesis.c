@@ -563,6 +563,20 @@ START_TEST(clients_read_the_plain_form_of_newer_rules)
 }
 END_TEST
 
+START_TEST(a_clone_has_all_but_the_unused_actors)
+{
+    memset(plan, 0x5a, sizeof(*plan));
+    plan->n_actors = _i == 0 ? 1 : GENESIS_ACTORS_MAX;
+    struct genesis *copy = genesis_clone(plan);
+
+    memset(plan->actors + plan->n_actors, 0,
+           (GENESIS_ACTORS_MAX - plan->n_actors) * sizeof(*plan->actors));
+    ck_assert(span_eq((struct span){(const uint8_t *)copy, sizeof(*copy)},
+                      (struct span){(const uint8_t *)plan, sizeof(*plan)}));
+    genesis_destroy(&copy);
+}
+END_TEST
+
 UNIT_MAIN("genesis", fixture, cleanup, {
     tcase_add_test(tc, a_bundle_has_to_fit_a_block);
     tcase_add_test(tc, signatures_are_collected_one_after_the_other);
@@ -579,4 +593,5 @@ UNIT_MAIN("genesis", fixture, cleanup, {
                         (int)N_ELEMENTS(entry_edits));
     tcase_add_test(tc, an_edit_is_not_overridden_by_a_start_entry);
     tcase_add_test(tc, clients_read_the_plain_form_of_newer_rules);
+    tcase_add_loop_test(tc, a_clone_has_all_but_the_unused_actors, 0, 2);
 })
