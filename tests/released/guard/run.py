@@ -117,7 +117,13 @@ PARTS = {
 def main():
     parser = argparse.ArgumentParser(prog="tests/released/run", description=__doc__)
     parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)} (all)")
-    parts = parser.parse_args().parts or list(PARTS)
+    parser.add_argument(
+        "--quick",
+        action="store_true",
+        help="for all but the two newest releases, `data` ends once the ledger has been replayed",
+    )
+    options = parser.parse_args()
+    parts = options.parts or list(PARTS)
     if unknown := [part for part in parts if part not in PARTS]:
         parser.error(f"no part {unknown[0]}; there are {', '.join(PARTS)}")
     if not (TODAY.apm2.exists() and TODAY.library.exists()):
@@ -125,7 +131,8 @@ def main():
     report = Report()
     jobs = [(PARTS[part], TODAY, releases()) for part in parts if part != "data"]
     if "data" in parts:
-        jobs += [(check_release, TODAY, fixture) for fixture in releases()]
+        only_replayed = [fixture.name for fixture in releases()[:-2]] if options.quick else []
+        jobs += [(check_release, TODAY, f, f.name in only_replayed) for f in releases()]
     report.parts_side_by_side(jobs)
     report.finish()
 
