@@ -262,9 +262,14 @@ static struct phrase find_laggard(bool needs_anchor)
                 return phrase("%s does not get records of %s", run.sites[i].host->name,
                               chunk->author->host->name);
     }
-    for (uint32_t i = 0; i < run.n_sites && needs_anchor; i++)
-        if (is_trusted(&run.sites[i]) && has_waiting_items(auditors[i].view.tables))
+    for (uint32_t i = 0; i < run.n_sites && needs_anchor; i++) {
+        if (!is_trusted(&run.sites[i]))
+            continue;
+        if (has_waiting_items(auditors[i].view.tables))
             return phrase("the author of an anchored item is never confirmed");
+        if (shows_unconfirmed(&run.sites[i]))
+            return phrase("%s keeps showing an unconfirmed report", run.sites[i].host->name);
+    }
     if (past_feeds.anchors[past_feeds.n_anchors].is_joint != run.observing.is_joint)
         return phrase("no anchor follows the last hand-over");
     const char *unendorsed = find_unendorsed();
@@ -294,9 +299,19 @@ static struct state_view await_all(bool needs_anchor, uint64_t until_us)
     return auditors[draw_trusted() - run.sites].view;
 }
 
-struct state_view audits_await_agreement(uint64_t until_us)
+void audits_await_agreement(uint64_t until_us)
 {
-    return await_all(false, until_us);
+    (void)await_all(false, until_us);
+}
+
+const char *audits_compare(const struct site *site, const json_t *values)
+{
+    const char *difference = "no honest node has answered";
+
+    for (uint32_t i = 0; i < run.n_sites && difference != NULL; i++)
+        if (is_trusted(&run.sites[i]) && (site == NULL || site == &run.sites[i]))
+            difference = compare_values(&auditors[i].view, SHARED_PREFIX, values);
+    return difference;
 }
 
 void audits_finish(uint64_t until_us)

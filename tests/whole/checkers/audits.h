@@ -11,10 +11,14 @@
 #include "tests/whole/checkers/values.h"
 
 void audits_start(void);
-/* Waits until all honest nodes have all that was stored, and show the model's values. Returns the
- * view of one of them. Nobody may be writing. */
-struct state_view audits_await_agreement(uint64_t until_us);
+/* Waits until all honest nodes have all that was stored, and show the model's values. Nobody may be
+ * writing. */
+void audits_await_agreement(uint64_t until_us);
 /* The same, and then until an anchor has all of it. */
 void audits_finish(uint64_t until_us);
+/* Compares a list of the shared ids with the model's values for that node, or for any honest one if
+ * `site` is NULL. They can differ even in agreement, because a node shows its own unconfirmed
+ * reports. Returns a difference, or NULL. */
+const char *audits_compare(const struct site *site, const json_t *values);
 
 #endif

@@ -359,10 +359,28 @@ const char *find_unendorsed(void)
     return NULL;
 }
 
+static bool has_waited_enough(uint32_t anchor, const struct past_item *copy)
+{
+    return time_of(&copy->is) + 10000 <= past_feeds.anchors[anchor].time_ms;
+}
+
+bool shows_unconfirmed(const struct site *site)
+{
+    const uint64_t horizon_ms = past_feeds.anchors[past_feeds.n_anchors].horizon_ms;
+
+    EACH (past, past_feeds.ids)
+        EACH (copy, past->items)
+            if (has_prefix(past->id, SHARED_PREFIX) && copy->chunk->author == site &&
+                time_of(&copy->is) >= horizon_ms && lacks_witnesses(past, copy) &&
+                !has_waited_enough(past_feeds.n_anchors, copy))
+                return true;
+    return false;
+}
+
 static bool is_overdue(uint32_t anchor, const struct past_id *past, const struct past_item *copy)
 {
     const bool is_it = copy->chunk->anchor <= anchor && lacks_witnesses(past, copy) &&
-                       time_of(&copy->is) + 10000 <= past_feeds.anchors[anchor].time_ms;
+                       has_waited_enough(anchor, copy);
 
     if (is_it)
         trace_count("late write",

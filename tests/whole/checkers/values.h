@@ -32,5 +32,8 @@ void check_late(uint32_t anchor, const json_t *late);
 
 /* An id with an anchored report that nodes have no reason to leave without witnesses, or NULL. */
 const char *find_unendorsed(void);
+/* The node has carried an anchored report that lacks witnesses, and no anchor has found that report
+ * overdue yet. Until one does, only this node shows it. */
+bool shows_unconfirmed(const struct site *site);
 
 #endif

@@ -120,7 +120,8 @@ static json_t *list_watched(struct worker *worker)
     for (void *at = json_object_iter(watch.values); at != NULL;
          at = json_object_iter_next(watch.values, at))
         (void)json_array_append(values, json_object_iter_value(at));
-    return json_pack("{s:o}", "values", values);
+    return json_pack("{s:o, s:s#}", "values", values, "watched node", watch.cursor.text,
+                     (int)strcspn(watch.cursor.text, ":"));
 }
 
 static json_t *list_confirmed(struct worker *worker)
@@ -130,17 +131,25 @@ static json_t *list_confirmed(struct worker *worker)
         (struct apm2_observe_query){.prefix = SHARED_PREFIX, .copies = count_faulty() + 1}, "");
 }
 
+/* NULL: the answer may be that of any node. */
+static const struct site *named_site(const json_t *answer)
+{
+    const char *name = text_at(answer, "watched node");
+
+    return name[0] != 0 ? site_of(host_named(name)) : NULL;
+}
+
 /* An anchor or a late confirmation of a claim may come between the audit and the read. */
 static void expect_model(struct worker *worker, const char *what, json_t *(*list)(struct worker *))
 {
     const char *difference = NULL;
 
     for (uint32_t n = 0; n < 4; n++) {
-        const struct state_view view = audits_await_agreement(true_us + PATIENCE_US);
+        audits_await_agreement(true_us + PATIENCE_US);
         json_t *answer = list(worker);
-        difference = answer != NULL
-                         ? compare_values(&view, SHARED_PREFIX, json_object_get(answer, "values"))
-                         : worker->detail.text;
+        difference = answer != NULL ? audits_compare(named_site(answer),
+                                                     json_object_get(answer, "values"))
+                                    : worker->detail.text;
         json_decref(answer);
         if (difference == NULL)
             return;

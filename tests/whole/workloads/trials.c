@@ -18,7 +18,7 @@ static bool has_flood, has_cleanup, has_slow_clock;
 
 static void settle(void)
 {
-    (void)audits_await_agreement(true_us + PATIENCE_US);
+    audits_await_agreement(true_us + PATIENCE_US);
 }
 
 /* False: the ledger has no room for another tenant. */
