@@ -173,6 +173,7 @@ void found_cluster(void)
     run.has_small_limits = run_has("small limits", 3);
     run.has_liars = run_has("liars", 3);
     run.has_released_readers = run_has("released readers", 3);
+    run.lists_past_approvals = run_has("past approvals", 0);
     run.has_lasting_faults = run_has("lasting faults", 4);
     run.keeps_quorum = run.has_gateways && run_has("only liars", 8);
     if (run.keeps_quorum)

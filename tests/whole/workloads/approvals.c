@@ -167,6 +167,17 @@ static void use(struct worker *worker, struct apm2_approval_task task)
     json_decref(answer);
 }
 
+/* Pruning rarely overtakes a single search of the history. */
+static void list_the_past_often(struct worker *worker)
+{
+    const struct apm2_approval_task list = {APM2_APPROVAL_LIST,
+                                            .policy = policy_of(worker)->name.text,
+                                            .includes_ended = true, .includes_history = true};
+
+    for (uint32_t n = draw(1, 40); n > 0 && !worker->has_failed && run.phase != PHASE_CALM; n--)
+        json_decref(do_task(worker, worker->session, list, ""));
+}
+
 static void decide_and_use(struct worker *worker, const json_t *request)
 {
     const struct policy *policy = policy_of(worker);
@@ -187,6 +198,8 @@ static void decide_and_use(struct worker *worker, const json_t *request)
         json_decref(do_task(worker, worker->session, one_in(2) ? task : list, ""));
     for (uint32_t n = draw(0, 2); n > 0 && !worker->has_failed; n--)
         use(worker, task);
+    if (run.lists_past_approvals)
+        list_the_past_often(worker);
 }
 
 void step_approval(struct worker *worker)
