@@ -147,9 +147,9 @@ static void expect_model(struct worker *worker, const char *what, json_t *(*list
     for (uint32_t n = 0; n < 4; n++) {
         audits_await_agreement(true_us + PATIENCE_US);
         json_t *answer = list(worker);
-        difference = answer != NULL ? audits_compare(named_site(answer),
-                                                     json_object_get(answer, "values"))
-                                    : worker->detail.text;
+        difference = answer != NULL
+                         ? audits_compare(named_site(answer), json_object_get(answer, "values"))
+                         : worker->detail.text;
         json_decref(answer);
         if (difference == NULL)
             return;
