@@ -12,7 +12,7 @@
 
 /* The model's input for one view. */
 struct scene {
-    const struct state_view *view;
+    struct state_view view;
     uint64_t number;
     struct obs_stage stages[ANCHORS_MAX];
     uint32_t n_stages;
@@ -26,7 +26,7 @@ static uint64_t time_of(const struct obs_item *item)
 
 static bool is_anchored(const struct scene *scene, const struct past_chunk *chunk)
 {
-    return chunk->anchor != OBS_UNANCHORED && chunk->anchor <= scene->view->anchor;
+    return chunk->anchor != OBS_UNANCHORED && chunk->anchor <= scene->view.anchor;
 }
 
 static bool has_chunk(const struct scene *scene, const struct past_chunk *chunk)
@@ -65,7 +65,7 @@ static struct scene *set_scene(const struct state_view *view)
 {
     static struct scene scene;
 
-    scene.view = view;
+    scene.view = *view;
     scene.number++;
     scene.model.founders = (UINT64_C(1) << run.genesis->n_validators) - 1;
     scene.n_stages = view->anchor + (view->site != NULL);
@@ -218,15 +218,15 @@ static const char *compare_kind(const struct scene *scene, const char *id, const
     const struct obs_name name = {span_of_text(run.observing.space), span_of_text(id),
                                   span_of_text(kind)};
     struct obs_value value = obs_model_value(&scene->model, scene->stages, scene->n_stages, name);
-    json_t *due = value.exists ? facts_of_model(&value, scene->view->site != NULL) : json_object();
+    json_t *due = value.exists ? facts_of_model(&value, scene->view.site != NULL) : json_object();
     const char *difference = NULL;
 
     if (has_added_all(&value, text_at(shown, "sole adder")))
         (void)json_object_set(due, "sole adder", json_object_get(shown, "sole adder"));
     if (has_prefix(id, SHARED_PREFIX))
-        trace_count("shared value", value.is_open               ? "open"
-                                    : scene->view->site != NULL ? "compared live"
-                                                                : "compared in an anchor");
+        trace_count("shared value", value.is_open              ? "open"
+                                    : scene->view.site != NULL ? "compared live"
+                                                               : "compared in an anchor");
     if (!value.is_open && !json_equal(shown, due)) {
         trace_items(&scene->model, name.kind);
         difference = mem_printf("%s of %s is %.300s, and in the model %.300s", kind, id,
@@ -251,7 +251,7 @@ static const char *compare_id(struct scene *scene, const char *id, json_t *kinds
     EACH (copy, past->items) {
         char kind[ID_BYTES_MAX + 1];
         if (span_to_text(copy->is.name.kind, kind, sizeof(kind)) &&
-            (scene->view->kind == NULL || strcmp(kind, scene->view->kind) == 0))
+            (scene->view.kind == NULL || strcmp(kind, scene->view.kind) == 0))
             (void)member_named(kinds, kind);
     }
     for (void *at = json_object_iter(kinds); at != NULL && difference == NULL;
