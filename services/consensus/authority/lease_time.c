@@ -60,7 +60,10 @@ uint64_t lease_end(const struct authority *authority, const struct lease *lease)
 struct lease_hand_over lease_own_hand_over(const struct authority *authority,
                                            const struct lease *lease)
 {
-    return (struct lease_hand_over){lease_due_ms(authority, lease), own_over_ms(authority, lease)};
+    const uint64_t due_ms = lease_due_ms(authority, lease);
+
+    /* During the extension, a renewal that is not committed yet can ask for grace again. */
+    return (struct lease_hand_over){due_ms, lease->grace_ms != 0 ? UINT64_MAX : due_ms};
 }
 
 struct lease_hand_over lease_hand_over(const struct authority *authority, const struct lease *lease,

@@ -10,10 +10,10 @@ static struct span unless_zero(const uint8_t bytes[32])
     return memcmp(bytes, (uint8_t[32]){0}, 32) != 0 ? span_of(bytes, 32) : NO_NAME;
 }
 
-/* A lease that may still get grace is shown until a block ends it. */
+/* A lease with grace is shown until a block ends it, also once it has got its extension. */
 static uint64_t shown_until_ms(const struct model *model, const struct model_lease *lease)
 {
-    return lease->wants_grace ? UINT64_MAX : model_free_ms(model, lease);
+    return lease->wants_grace || lease->grace_ms > 0 ? UINT64_MAX : model_free_ms(model, lease);
 }
 
 static struct row lease_row(const struct model *model, const struct model_lease *lease)

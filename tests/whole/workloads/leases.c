@@ -200,11 +200,13 @@ void step_renew_with_grace(struct worker *worker)
     apm2_call_receipt(worker->call, &receipt);
     struct past_change *grant =
         check_grant(resource.text, holder.text, receipt.lease.token, n_records);
-    bool is_shown_ended = false;
+    bool has_grace = false, is_shown_ended = false;
 
     while (renew_once(worker, grant, ttl_ms, is_shown_ended) && run.phase == PHASE_TROUBLE &&
            !one_in(10)) {
+        /* While the first renewal is undecided, reads go by the clock (READ 6). */
+        has_grace |= worker_got(worker, "OK");
         job_sleep(draw(1, one_in(4) ? 2 * ttl_ms + 2000 : ttl_ms) * MS);
-        is_shown_ended |= one_in(2) && is_read_as_ended(worker, grant);
+        is_shown_ended |= one_in(2) && is_read_as_ended(worker, grant) && has_grace;
     }
 }

@@ -67,9 +67,23 @@ START_TEST(an_outage_postpones_only_the_hand_over_and_only_once)
         ck_assert_int_eq(ask_for_grace(world, "a"), OUTCOME_APPLIED);
     if (_i == 2)
         ck_assert_int_eq(do_renew(world, 0, "a", TTL_MS), OUTCOME_APPLIED);
-    ck_assert_uint_eq(shown_at(world, "a", back_ms + OUTAGE_MS), _i == 1 ? ROW_ENDING : ROW_OVER);
+    ck_assert_uint_eq(shown_at(world, "a", back_ms + OUTAGE_MS), _i == 2 ? ROW_OVER : ROW_ENDING);
     block_at(world, back_ms + OUTAGE_MS);
     ck_assert(exists(world, "a") == (_i == 1));
+}
+END_TEST
+
+/* The renewal's block is dated within the grace, and a second outage delays its commit. */
+START_TEST(a_read_never_ends_a_lease_that_a_delayed_renewal_may_keep)
+{
+    struct world *world = world_with_lease();
+
+    block_at(world, world->time_ms + OUTAGE_MS);
+    const uint64_t read_ms = find(world, "a").free_at_ms + OUTAGE_MS;
+    ck_assert_uint_eq(shown_at(world, "a", read_ms), ROW_ENDING);
+    ck_assert_int_eq(ask_for_grace(world, "a"), OUTCOME_APPLIED);
+    block_at(world, read_ms + 1);
+    ck_assert_int_eq(ask_for_grace(world, "a"), OUTCOME_APPLIED);
 }
 END_TEST
 
@@ -112,6 +126,7 @@ END_TEST
 UNIT_MAIN("lease_grace", NULL, worlds_end, {
     tcase_add_test(tc, a_block_in_time_ends_the_lease);
     tcase_add_loop_test(tc, an_outage_postpones_only_the_hand_over_and_only_once, 0, 3);
+    tcase_add_test(tc, a_read_never_ends_a_lease_that_a_delayed_renewal_may_keep);
     tcase_add_test(tc, a_read_never_ends_a_lease_that_its_session_may_keep);
     tcase_add_test(tc, more_leases_than_one_block_can_sweep_all_get_grace);
 })
