@@ -62,6 +62,49 @@ class Memory(CampaignTest):
         self.write("meson.build", PROJECT.replace("'unused.c'", "'unused.c', c_args: '-DX'"))
         self.probe(1, "", "--status")
 
+    def test_a_part_that_builds_its_own_program_is_remembered(self):
+        self.write("meson.build", PROJECT.replace("link_with", "build_by_default: false, link_with"))
+        self.write("main.c", '#include "used.h"\nint main(void) { return 0; }')
+        self.edit("used.h", "used.c", "unused.c")
+        self.define(a="ninja -C build program; as_one_test build/program")
+        self.call(0, "meson", "setup", "build")
+        self.probe(0, "a")
+        self.probe(0, "")
+
+    def move_to_another_machine(self):
+        shutil.rmtree(self.dir / "build/test-memory")
+
+    def test_recorded_passes_count_on_another_machine_for_the_same_inputs(self):
+        self.edit("tests/data")
+        self.define("inputs a .", "inputs b tests/data", a=PASS, b=PASS, c="as_one_test false")
+        self.probe(1, "abc")
+        self.assertIn("passes of 2 parts", self.probe(0, "", "--record"))
+        self.move_to_another_machine()
+        self.assertRegex(self.probe(1, "", "--status"), r"1 of 3 parts have not run.*\n +c\n")
+        self.probe(0, "", "a", "b")
+        self.move_to_another_machine()
+        self.probe(0, "b", "--again", "b")
+        self.move_to_another_machine()
+        self.edit("other")
+        self.assertIn("passes of 1 parts", self.probe(0, "", "--record"))
+        self.probe(0, "a", "a", "b")
+
+    def test_a_failure_outweighs_a_recorded_pass(self):
+        self.edit("tests/data")
+        self.define(a="as_one_test mkdir build/once")
+        self.probe(0, "a")
+        self.probe(0, "", "--record")
+        self.move_to_another_machine()
+        self.probe(1, "a", "--again")
+        self.probe(1, "", "--status")
+        self.assertIn("passes of 0 parts", self.probe(0, "", "--record"))
+
+    def test_a_pass_with_another_size_is_not_recorded(self):
+        self.edit("tests/data")
+        self.define(a='as_one_test test "${SIZE:-5}" -lt 9')
+        self.probe(0, "a", SIZE="1")
+        self.assertIn("passes of 0 parts", self.probe(0, "", "--record", SIZE="1"))
+
     def test_an_input_that_does_not_exist_is_refused(self):
         self.define("inputs a tests/misspelt", a=PASS)
         self.assertIn("there is no tests/misspelt", self.probe(1, ""))

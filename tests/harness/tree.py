@@ -59,7 +59,7 @@ class CampaignTest(TreeTest):
         tail = rest[rest.index("# ---- running") :]
         self.write("scripts/campaign", "\n".join([head, "extra=()", *parts, *lines, tail]))
         self.script("scripts/packages", "")
-        self.script("scripts/build", "[[ ! -e build/build.ninja ]] || ninja -C build")
+        self.script("scripts/build", '[[ ! -e build/build.ninja ]] || ninja -C build "$@"')
 
     def probe(self, code, ran, *arguments, **env):
         """Runs the campaign. `ran` has the words that it must write to build/ran."""
