@@ -63,7 +63,8 @@ class Memory(CampaignTest):
         self.probe(1, "", "--status")
 
     def test_a_part_that_builds_its_own_program_is_remembered(self):
-        self.write("meson.build", PROJECT.replace("link_with", "build_by_default: false, link_with"))
+        project = PROJECT.replace("link_with", "build_by_default: false, link_with")
+        self.write("meson.build", project)
         self.write("main.c", '#include "used.h"\nint main(void) { return 0; }')
         self.edit("used.h", "used.c", "unused.c")
         self.define(a="ninja -C build program; as_one_test build/program")
