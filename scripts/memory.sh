@@ -174,8 +174,9 @@ print_status() {
 write_record() {
     local name file
     {
-        echo "# Written by scripts/campaign --record. A row has a part, the digest of its inputs, the tests"
-        echo "# that passed, failed, were skipped and were repeated, and the seconds of wall and CPU time."
+        echo "# Written by scripts/campaign --record. A row has a part, the digest of its inputs,"
+        echo "# the tests that passed, failed, were skipped and were repeated, and the seconds of"
+        echo "# wall and CPU time."
         for name in "$@"; do
             file=$(usual_result "$name")
             [[ ! -s $file ]] ||
