@@ -6,6 +6,18 @@
 . "$(dirname "$0")/hosts.sh"
 . "$(dirname "$0")/etcd.sh"
 
+# The restore ends the primary's lease. Before this version, Patroni then overwrites the leader key
+# even if another member has taken it, so the manual asks for this version or a later one.
+oldest=3.0.3
+is_recent() { printf '%s\n' "$oldest" "$1" | sort -VC; }
+if ! is_recent "$(/usr/bin/patroni --version | cut -d ' ' -f 2)"; then
+    export PATRONI_FROM=$E2E_DIR/newer-patroni
+    must python3 -m venv "$WORK/venv"
+    must "$WORK/venv/bin/pip" install --only-binary=:all: --no-deps --target "$PATRONI_FROM" \
+        "patroni==$oldest"
+    chmod -R a+rX "$PATRONI_FROM"
+fi
+
 gateways_up
 url=https://$E2E_NET.31:2379 certificate=$E2E_DIR/gateway.crt
 must openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 \
@@ -18,6 +30,9 @@ gateway_start apart "$E2E_NET.31" --gateway-listen "$url" \
     --gateway-tls-certificate "$certificate" --gateway-tls-key "$WORK/gateway.key"
 patroni_up "$E2E_NET.31:2379" protocol=https "cacert=$certificate" \
     username=patroni "password=$token"
+version=$(curl -s -m 60 "http://$E2E_NET.21:8008/patroni" | jq -r .patroni.version)
+[[ $version == [0-9]* ]] || fail "p1 does not tell its version"
+is_recent "$version" || fail "p1 runs Patroni $version, which is older than $oldest"
 must apm2 object get patroni//service/test/leader
 answers 200 true "$url" lease/grant '{"ID": 7, "TTL": 3600}' "${as_patroni[@]}"
 answers 200 true "$url" kv/put '{"key": "Yg==", "lease": 7}' "${as_patroni[@]}"

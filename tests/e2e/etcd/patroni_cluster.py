@@ -13,7 +13,8 @@
     patroni_cluster.py DIR down
     patroni_cluster.py DIR remove LEADER      after `down`: patronictl deletes the cluster's keys
 
-Member pI listens on NET.2I. As root, the members run as the user postgres.
+Member pI listens on NET.2I. As root, the members run as the user postgres. PATRONI_FROM names a
+folder with another version of Patroni, which then runs instead of Debian's.
 """
 
 import contextlib
@@ -33,6 +34,8 @@ USER = {"user": "postgres", "group": "postgres", "extra_groups": []} if os.getui
 PATIENCE_S = 180
 # Patroni's HTTP server looks up the name of its address. With no attempts, no query is sent.
 ENVIRONMENT = {"PATH": "/usr/bin:/bin", "LANG": "C.UTF-8", "RES_OPTIONS": "attempts:0"}
+if "PATRONI_FROM" in os.environ:
+    ENVIRONMENT["PYTHONPATH"] = os.environ["PATRONI_FROM"]
 
 
 def postgresql_bin():
