@@ -45,6 +45,11 @@ for host in "${NODES[@]}"; do
 done
 must on n1 consensus recover --output recovery.json "${cards[@]}" --approve-with "${T0[@]}"
 must on n1 governance submit recovery.json
+# That waits only for a quorum. A host's commands use the old keys until its node has followed.
+epoch=$(jq .recovery.epoch recovery.json)
+for host in "${NODES[@]}"; do
+    wait_until 60 "$host follows the recovery" host_has "$host" epoch "$epoch"
+done
 
 (($(token_of lost b on n2) > old)) || fail "the token has not grown"
 [[ $(on n3 lease get kept --json | jq '.leases[0].token') == "$kept" ]] || fail "a lease is gone"
