@@ -89,7 +89,7 @@ consensus_parts = files(
   'reads/lease_await.c', 'reads/parked.c', 'reads/room.c', 'reads/definitions.c',
   'reads/members.c', 'reads/namespaces.c', 'reads/pages.c',
   'reads/page_question.c', 'reads/read_reply.c', 'reads/read_request.c', 'reads/parameters.c',
-  'reads/read_line.c', 'reads/read_rounds.c', 'reads/reader_proofs.c', 'reads/reads.c',
+  'reads/read_rounds.c', 'reads/reader_proofs.c', 'reads/reads.c',
   'streams/shelf.c', 'streams/shelf_load.c', 'streams/stream_answer.c', 'streams/stream_question.c',
   'streams/name_index.c', 'streams/streams.c',
   'reads/prove_certificate.c', 'reads/prove_record.c', 'reads/prove_sign.c',

@@ -7,40 +7,39 @@
 #ifndef APM2_PAST_LINE_H
 #define APM2_PAST_LINE_H
 
-#include "common/pure/base/ids.h"
+#include "common/pure/base/fair_line.h"
 #include "common/pure/base/limits.h"
 
 /* Half of it holds all that a client with the usual window sends again after a reconnect. */
-#define PAST_LINE_MAX 1024u
+#define PAST_LINE_MAX FAIR_LINE_MAX
 /* Of the bundles that are asked about. */
 #define PAST_BYTES_MAX (3u * BUNDLE_BYTES_MAX)
 /* Few of the store's reads: the others are for readers of events and validators that catch up. */
 #define PAST_READS_MAX 8u
 
-struct past_outcome;
+/* A member of the caller's struct. */
+struct past_question {
+    uint64_t connection;
+    uint64_t bytes;
+};
 
 struct past_line {
-    uint64_t turn; /* that of the last one started */
-    uint64_t bytes;
-    uint32_t n;
+    struct fair_line waiting; /* each connection is a group */
+    struct past_question *started[PAST_READS_MAX];
     uint32_t n_started;
-    struct past_place {
-        uint64_t connection;
-        uint64_t turn;
-        uint64_t bytes;
-        bool is_started;
-        struct past_outcome *past;
-    } places[PAST_LINE_MAX]; /* by arrival */
 };
 
 /* False: the connection has its share. */
-bool past_line_put(struct past_line *line, uint64_t connection, uint64_t bytes,
-                   struct past_outcome *past);
+bool past_line_put(struct past_line *line, struct past_question *question);
 
-/* The next to be read, which keeps its place. NULL: none waits, or enough are being read. */
-struct past_outcome *past_line_start(struct past_line *line);
+/* The next to be read, which counts towards its connection's share until it is removed. NULL: none
+ * waits, or enough are being read. */
+struct past_question *past_line_start(struct past_line *line);
 
-/* It must be in the line, started or not. */
-void past_line_remove(struct past_line *line, const struct past_outcome *past);
+/* The started questions come first. NULL: the line has no more than `i`. */
+struct past_question *past_line_at(const struct past_line *line, uint32_t i);
+
+/* The question must be in the line, started or not. */
+void past_line_remove(struct past_line *line, const struct past_question *question);
 
 #endif

@@ -9,6 +9,7 @@
 #include "common/platform/ledger/ledger_view.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/owner.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/event/refusal.h"
 #include "common/pure/ledger/replay.h"
@@ -21,6 +22,7 @@
 #define BLOCKS_PER_MS_MAX 10u
 
 struct past_outcome {
+    struct past_question question;
     struct clients *clients;
     struct client_ref client;
     struct hash bundle;
@@ -42,7 +44,7 @@ struct past_outcome {
 
 static void release(struct past_outcome *past)
 {
-    past_line_remove(&past->clients->past_line, past);
+    past_line_remove(&past->clients->past_line, &past->question);
     body_unref(&past->body);
     free(past->names);
     free(past);
@@ -348,9 +350,10 @@ static void on_found(void *context, enum apm_err err, uint64_t height, uint64_t 
 
 static void start_waiting(struct clients *clients)
 {
-    struct past_outcome *past;
+    struct past_question *question;
 
-    while ((past = past_line_start(&clients->past_line)) != NULL) {
+    while ((question = past_line_start(&clients->past_line)) != NULL) {
+        struct past_outcome *past = OWNER_OF(question, struct past_outcome, question);
         struct store_finder finder = {.context = past, .found = on_found};
         past->is_recent = is_on_its_way(past);
         if (store_find_bundle(clients->store, &past->bundle, &finder) == APM_OK)
@@ -367,13 +370,15 @@ void past_outcome_answer(struct clients *clients, const struct client_ref *clien
     uint64_t connection =
         client->kind == CLIENT_DOOR ? client->route.connection : OPERATORS_CONNECTION;
 
-    if (!past_line_put(&clients->past_line, connection, bundle->bytes.size, past)) {
+    past->question = (struct past_question){connection, bundle->bytes.size};
+    if (!past_line_put(&clients->past_line, &past->question)) {
         free(past);
         clients_reply(clients, client, &bundle->id, APM_ERR_BUSY,
                       "too many outcomes of committed bundles are being looked up");
         return;
     }
-    *past = (struct past_outcome){.clients = clients,
+    *past = (struct past_outcome){.question = past->question,
+                                  .clients = clients,
                                   .client = *client,
                                   .bundle = bundle->id,
                                   .floor = store_floor(clients->store)->height,
@@ -385,8 +390,8 @@ void past_outcome_answer(struct clients *clients, const struct client_ref *clien
 
 void past_outcome_stop(struct clients *clients)
 {
-    const struct past_line *line = &clients->past_line;
+    struct past_question *question;
 
-    for (uint32_t n = line->n; n > 0; n--)
-        release(line->places[n - 1].past);
+    while ((question = past_line_at(&clients->past_line, 0)) != NULL)
+        release(OWNER_OF(question, struct past_outcome, question));
 }

@@ -6,8 +6,8 @@
  * here. With `"stale": true` in its arguments it waits for its turn only, and the answer says how
  * old it may be. A node that is cut off or behind answers NOT_CURRENT; the client asks another one.
  *
- * Limits: READS_MAX questions wait in each line, and a turn spends about READS_TURN_MS on it, so
- * that readers cannot hold up consensus. Delegates take turns, each with all actors below it.
+ * Limits: FAIR_LINE_MAX questions wait in each line, and a turn spends about READS_TURN_MS on it,
+ * so that readers cannot hold up consensus. Delegates take turns, each with all actors below it.
  * Questions about one name have their own line: a lease's holder must not wait behind lists.
  */
 #ifndef APM2_READS_H
@@ -15,6 +15,7 @@
 
 #include "common/platform/os/buf.h"
 #include "common/platform/service/service.h"
+#include "common/pure/base/fair_line.h"
 #include "services/consensus/clients/clients.h"
 #include "services/consensus/clients/waiters.h"
 #include "services/consensus/commit/commit_log.h"
@@ -23,7 +24,6 @@
 #include "services/consensus/peers/peers.h"
 #include "services/consensus/query/query.h"
 #include "services/consensus/reads/parked.h"
-#include "services/consensus/reads/read_line.h"
 #include "services/consensus/reads/read_request.h"
 #include "services/consensus/reads/read_rounds.h"
 #include "services/consensus/reads/reader_proofs.h"
@@ -62,10 +62,10 @@ struct reads {
     struct statements *statements;
 
     struct read_rounds rounds;
-    struct read_line by_name;
-    struct read_line lists;
-    struct read_line from_store; /* these also wait for the rows of what was executed */
-    struct read_line to_sign;    /* these also wait for the signer */
+    struct fair_line by_name;
+    struct fair_line lists;
+    struct fair_line from_store; /* these also wait for the rows of what was executed */
+    struct fair_line to_sign;    /* these also wait for the signer */
     uint32_t n_signing;          /* claims that it has */
     uint64_t final_height;       /* was known to be final at `final_ms` */
     uint64_t final_ms;

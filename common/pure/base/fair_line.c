@@ -1,4 +1,4 @@
-#include "services/consensus/reads/read_line.h"
+#include "common/pure/base/fair_line.h"
 
 #include <string.h>
 
@@ -6,14 +6,14 @@
 
 /* After the group's last place; within the group, after the asker's last ticket or with the first
  * that wait. */
-static struct read_place next_place(const struct read_line *line, uint32_t group,
-                                    const struct key *asker)
+static struct fair_line_place next_place(const struct fair_line *line, uint64_t group,
+                                         const struct key *asker)
 {
-    struct read_place next = {.group = group, .turn = line->turn + 1, .ticket.asker = *asker};
+    struct fair_line_place next = {.group = group, .turn = line->turn + 1, .ticket.asker = *asker};
     bool is_first = true;
 
     for (uint32_t i = 0; i < line->n; i++) {
-        const struct read_place *place = &line->places[i];
+        const struct fair_line_place *place = &line->places[i];
         if (place->group != group)
             continue;
         if (place->turn >= next.turn)
@@ -28,9 +28,9 @@ static struct read_place next_place(const struct read_line *line, uint32_t group
 }
 
 /* The group's places stay where they are; the ticket in its last one moves forward among them. */
-static void sort_ticket(struct read_line *line, uint32_t at)
+static void sort_ticket(struct fair_line *line, uint32_t at)
 {
-    const struct read_place last = line->places[at];
+    const struct fair_line_place last = line->places[at];
 
     for (uint32_t i = at; i-- > 0;) {
         if (line->places[i].group != last.group)
@@ -43,29 +43,28 @@ static void sort_ticket(struct read_line *line, uint32_t at)
     line->places[at].ticket = last.ticket;
 }
 
-struct read *read_line_put(struct read_line *line, uint32_t group, const struct key *asker,
-                           struct read *read)
+void *fair_line_put(struct fair_line *line, uint64_t group, const struct key *asker, void *item)
 {
-    struct read_place next = next_place(line, group, asker);
+    struct fair_line_place next = next_place(line, group, asker);
     uint32_t at;
 
-    next.ticket.read = read;
+    next.ticket.item = item;
     for (at = line->n++; at > 0 && line->places[at - 1].turn > next.turn; at--)
         line->places[at] = line->places[at - 1];
     line->places[at] = next;
     sort_ticket(line, at);
-    return line->n > READS_MAX ? line->places[--line->n].ticket.read : NULL;
+    return line->n > FAIR_LINE_MAX ? line->places[--line->n].ticket.item : NULL;
 }
 
-struct read *read_line_take(struct read_line *line, uint32_t place)
+void *fair_line_take(struct fair_line *line, uint32_t place)
 {
     MUST(place < line->n);
-    struct read_place taken = line->places[place];
+    struct fair_line_place taken = line->places[place];
 
     line->n--;
     memmove(&line->places[place], &line->places[place + 1],
             (line->n - place) * sizeof(line->places[0]));
     if (taken.turn > line->turn)
         line->turn = taken.turn;
-    return taken.ticket.read;
+    return taken.ticket.item;
 }
