@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "common/platform/db/db_group.h"
-#include "common/platform/ledger/ledger_view.h"
+#include "common/platform/ledger/query/ledger_view.h"
 #include "common/platform/os/mem.h"
 
 #define FENCE "apm2-byzantine-monitor"

@@ -7,7 +7,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "common/platform/ledger/ledger_import.h"
+#include "common/platform/ledger/backup/ledger_import.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/log.h"

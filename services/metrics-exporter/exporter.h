@@ -9,7 +9,7 @@
 #ifndef APM2_EXPORTER_H
 #define APM2_EXPORTER_H
 
-#include "common/platform/ledger/ledger_watch.h"
+#include "common/platform/ledger/file/ledger_watch.h"
 #include "common/platform/service/probe.h"
 #include "common/platform/service/service.h"
 #include "services/metrics-exporter/history.h"

@@ -1,7 +1,7 @@
 /* A connection's first bytes, and etcd's requests as protobuf and as JSON. A transaction goes on to
  * the edits that validators would get. */
-#include "services/gateway/etcd/etcd_edits.h"
-#include "services/gateway/etcd/etcd_json.h"
+#include "services/gateway/etcd/plan/etcd_edits.h"
+#include "services/gateway/etcd/message/etcd_json.h"
 #include "services/gateway/server/protocol.h"
 #include "tests/fuzz/fuzz.h"
 

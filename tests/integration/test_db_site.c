@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "common/platform/db/migrate.h"
-#include "common/platform/ledger/ledger_pages.h"
-#include "common/platform/ledger/ledger_restore.h"
-#include "common/platform/ledger/ledger_withhold.h"
+#include "common/platform/ledger/scan/ledger_pages.h"
+#include "common/platform/ledger/restore/ledger_restore.h"
+#include "common/platform/ledger/query/ledger_withhold.h"
 #include "common/platform/os/clock.h"
 #include "tests/support/pg.h"
 

@@ -1,7 +1,7 @@
 /*
  * The reserve on a real PostgreSQL: it takes its room also on a file system that compresses.
  */
-#include "common/platform/ledger/ledger_reserve.h"
+#include "common/platform/ledger/prune/ledger_reserve.h"
 
 #include "common/platform/db/migrate.h"
 #include "common/pure/base/limits.h"

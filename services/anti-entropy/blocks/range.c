@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/platform/ledger/range_answer.h"
+#include "common/platform/ledger/query/range_answer.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 

@@ -14,8 +14,8 @@
 #ifndef APM2_ANTI_ENTROPY_STORE_H
 #define APM2_ANTI_ENTROPY_STORE_H
 
-#include "common/platform/ledger/ledger_floor.h"
-#include "common/platform/ledger/ledger_view.h"
+#include "common/platform/ledger/query/ledger_floor.h"
+#include "common/platform/ledger/query/ledger_view.h"
 #include "common/platform/os/loop.h"
 #include "common/pure/ledger/ledger.h"
 #include "services/anti-entropy/store/batch.h"

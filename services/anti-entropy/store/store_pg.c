@@ -1,7 +1,7 @@
 /* The statements about feeds, the two connections, and the load. */
 #include "services/anti-entropy/store/store_state.h"
 
-#include "common/platform/ledger/ledger_read.h"
+#include "common/platform/ledger/query/ledger_read.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 

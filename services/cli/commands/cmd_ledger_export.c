@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "common/platform/keys/keygen.h"
-#include "common/platform/ledger/ledger_export.h"
-#include "common/platform/ledger/verify_epoch.h"
+#include "common/platform/ledger/backup/ledger_export.h"
+#include "common/platform/ledger/verify/verify_epoch.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/lease/lease_text.h"

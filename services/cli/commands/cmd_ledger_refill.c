@@ -3,7 +3,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/platform/ledger/verify_epoch.h"
+#include "common/platform/ledger/verify/verify_epoch.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/ledger/ledger_advice.h"

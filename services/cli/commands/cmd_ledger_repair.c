@@ -3,12 +3,12 @@
 #include <time.h>
 
 #include "common/platform/db/db.h"
-#include "common/platform/ledger/ledger_import.h"
-#include "common/platform/ledger/ledger_pages.h"
-#include "common/platform/ledger/ledger_withhold.h"
-#include "common/platform/ledger/verify_chain.h"
-#include "common/platform/ledger/verify_epoch.h"
-#include "common/platform/ledger/verify_floor.h"
+#include "common/platform/ledger/backup/ledger_import.h"
+#include "common/platform/ledger/scan/ledger_pages.h"
+#include "common/platform/ledger/query/ledger_withhold.h"
+#include "common/platform/ledger/verify/verify_chain.h"
+#include "common/platform/ledger/verify/verify_epoch.h"
+#include "common/platform/ledger/verify/verify_floor.h"
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"

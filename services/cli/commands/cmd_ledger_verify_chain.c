@@ -1,10 +1,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/ledger/ledger_import.h"
-#include "common/platform/ledger/ledger_pages.h"
-#include "common/platform/ledger/verify_epoch.h"
-#include "common/platform/ledger/verify_keep.h"
+#include "common/platform/ledger/backup/ledger_import.h"
+#include "common/platform/ledger/scan/ledger_pages.h"
+#include "common/platform/ledger/verify/verify_epoch.h"
+#include "common/platform/ledger/verify/verify_keep.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/node_conf.h"

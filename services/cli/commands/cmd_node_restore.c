@@ -4,8 +4,8 @@
 #include <unistd.h>
 
 #include "common/platform/keys/keygen.h"
-#include "common/platform/ledger/verify_chain.h"
-#include "common/platform/ledger/verify_epoch.h"
+#include "common/platform/ledger/verify/verify_chain.h"
+#include "common/platform/ledger/verify/verify_epoch.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/new_file.h"
 #include "common/platform/service/pause_file.h"

@@ -1,8 +1,8 @@
 /* The backup that the node's settings name, if there is one. */
 #include "services/cli/doctor/doctor.h"
 
-#include "common/platform/ledger/ledger_watch.h"
-#include "common/platform/ledger/verify_epoch.h"
+#include "common/platform/ledger/file/ledger_watch.h"
+#include "common/platform/ledger/verify/verify_epoch.h"
 #include "common/platform/os/clock.h"
 
 #define HOUR_MS (UINT64_C(3600) * 1000)

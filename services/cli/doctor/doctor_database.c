@@ -6,7 +6,7 @@
 
 #include "common/platform/db/db.h"
 #include "common/platform/db/migrate.h"
-#include "common/platform/ledger/verify_epoch.h"
+#include "common/platform/ledger/verify/verify_epoch.h"
 #include "services/cli/cluster/programs.h"
 
 static void unreachable(struct doctor *doctor, const char *why)

@@ -1,8 +1,8 @@
 /* The floor of the node's ledger, and the archive that its settings name. */
 #include "services/cli/doctor/doctor.h"
 
-#include "common/platform/ledger/archive_list.h"
-#include "common/platform/ledger/ledger_scan.h"
+#include "common/platform/ledger/file/archive_list.h"
+#include "common/platform/ledger/scan/ledger_scan.h"
 #include "common/platform/os/disk_room.h"
 
 typedef unsigned long long ull;

@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "common/platform/ledger/archive_scan.h"
-#include "common/platform/ledger/verify_chain.h"
+#include "common/platform/ledger/file/archive_scan.h"
+#include "common/platform/ledger/verify/verify_chain.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/proof/record_proof.h"

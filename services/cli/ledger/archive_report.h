@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "common/platform/ledger/verify_archive.h"
+#include "common/platform/ledger/verify/verify_archive.h"
 #include "services/cli/line/say.h"
 
 /* All zero: no archive was checked. */

@@ -4,7 +4,7 @@
 #ifndef APM2_CLI_LEDGER_ADVICE_H
 #define APM2_CLI_LEDGER_ADVICE_H
 
-#include "common/platform/ledger/ledger_error.h"
+#include "common/platform/ledger/base/ledger_error.h"
 #include "services/cli/line/say.h"
 
 /* Returns `err`. If that is a failure which `why` explains, `ret_error` gets the explanation and

@@ -13,7 +13,7 @@
 
 #include "common/platform/conf/conf.h"
 #include "common/platform/db/db_console.h"
-#include "common/platform/ledger/ledger_import.h"
+#include "common/platform/ledger/backup/ledger_import.h"
 
 struct ledger_arrival {
     bool is_there;

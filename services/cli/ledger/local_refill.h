@@ -7,7 +7,7 @@
 #define APM2_CLI_LOCAL_REFILL_H
 
 #include "common/platform/conf/conf.h"
-#include "common/platform/ledger/ledger_refill.h"
+#include "common/platform/ledger/refill/ledger_refill.h"
 
 struct local_refill {
     const struct conf *conf;

@@ -4,7 +4,7 @@
 #ifndef APM2_CLI_VERIFY_HEIGHT_H
 #define APM2_CLI_VERIFY_HEIGHT_H
 
-#include "common/platform/ledger/verify_chain.h"
+#include "common/platform/ledger/verify/verify_chain.h"
 #include "services/cli/cluster/cluster.h"
 
 struct verify_height {

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/platform/ledger/ledger_begin.h"
+#include "common/platform/ledger/restore/ledger_begin.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/ledger/ledger_view.h"
+#include "common/platform/ledger/query/ledger_view.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/owner.h"

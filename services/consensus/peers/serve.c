@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "common/platform/ledger/range_answer.h"
+#include "common/platform/ledger/query/range_answer.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/rules.h"

@@ -7,8 +7,8 @@
 #ifndef APM2_HISTORY_FETCH_H
 #define APM2_HISTORY_FETCH_H
 
-#include "common/platform/ledger/history_source.h"
-#include "common/platform/ledger/ledger_prune.h"
+#include "common/platform/ledger/refill/history_source.h"
+#include "common/platform/ledger/prune/ledger_prune.h"
 
 struct history_fetch;
 

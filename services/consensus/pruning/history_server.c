@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "common/platform/ledger/history_source.h"
-#include "common/platform/ledger/ledger_read.h"
+#include "common/platform/ledger/refill/history_source.h"
+#include "common/platform/ledger/query/ledger_read.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/fetch/history.h"

@@ -4,8 +4,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "common/platform/ledger/ledger_refill.h"
-#include "common/platform/ledger/ledger_reserve.h"
+#include "common/platform/ledger/refill/ledger_refill.h"
+#include "common/platform/ledger/prune/ledger_reserve.h"
 #include "common/platform/os/mem.h"
 
 /* Below the votes, but not so low that a busy node never gets to prune. */

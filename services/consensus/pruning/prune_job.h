@@ -7,7 +7,7 @@
 #ifndef APM2_PRUNE_JOB_H
 #define APM2_PRUNE_JOB_H
 
-#include "common/platform/ledger/ledger_prune.h"
+#include "common/platform/ledger/prune/ledger_prune.h"
 #include "common/platform/os/blocking_call.h"
 #include "services/consensus/pruning/history_fetch.h"
 

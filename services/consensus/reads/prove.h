@@ -12,7 +12,7 @@
 #ifndef APM2_PROVE_H
 #define APM2_PROVE_H
 
-#include "common/platform/ledger/ledger_view.h"
+#include "common/platform/ledger/query/ledger_view.h"
 #include "common/platform/proof/record_proof.h"
 #include "common/pure/ledger/records.h"
 #include "services/consensus/query/query.h"

@@ -27,7 +27,7 @@
 
 #include <poll.h>
 
-#include "common/platform/ledger/ledger_state.h"
+#include "common/platform/ledger/query/ledger_state.h"
 #include "common/pure/base/err.h"
 #include "common/pure/ledger/anchor.h"
 #include "common/pure/wire/wire.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/platform/ledger/ledger_names.h"
+#include "common/platform/ledger/query/ledger_names.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/loop.h"
 #include "common/platform/os/mem.h"

@@ -9,10 +9,10 @@
 #define APM2_STORE_STATE_H
 
 #include "common/platform/db/db_group.h"
-#include "common/platform/ledger/ledger_floor.h"
-#include "common/platform/ledger/ledger_read.h"
-#include "common/platform/ledger/ledger_view.h"
-#include "common/platform/ledger/ledger_write.h"
+#include "common/platform/ledger/query/ledger_floor.h"
+#include "common/platform/ledger/query/ledger_read.h"
+#include "common/platform/ledger/query/ledger_view.h"
+#include "common/platform/ledger/query/ledger_write.h"
 #include "common/platform/os/buf.h"
 #include "services/consensus/store/lot.h"
 #include "services/consensus/store/store.h"

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "common/platform/ledger/ledger_read.h"
+#include "common/platform/ledger/query/ledger_read.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"

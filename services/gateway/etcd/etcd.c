@@ -2,10 +2,10 @@
 
 #include <stdlib.h>
 
-#include "services/gateway/etcd/etcd_feed.h"
-#include "services/gateway/etcd/etcd_handlers.h"
-#include "services/gateway/etcd/etcd_mirrors.h"
-#include "services/gateway/etcd/etcd_request.h"
+#include "services/gateway/etcd/steps/etcd_feed.h"
+#include "services/gateway/etcd/calls/etcd_handlers.h"
+#include "services/gateway/etcd/mirror/etcd_mirrors.h"
+#include "services/gateway/etcd/request/etcd_request.h"
 
 static void open_caller(struct caller *caller, void *mirrors)
 {

@@ -39,7 +39,7 @@ METHODS = {
 
 
 def load_messages() -> Any:
-    folder = pathlib.Path(__file__).resolve().parents[3] / "services/gateway/etcd"
+    folder = pathlib.Path(__file__).resolve().parents[3] / "services/gateway/etcd/message"
     compiled = subprocess.check_output(["protoc-c", "-o/dev/stdout", "etcd.proto"], cwd=folder)
     return message_factory.GetMessages(descriptor_pb2.FileDescriptorSet.FromString(compiled).file)
 

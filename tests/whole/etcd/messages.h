@@ -7,7 +7,7 @@
 #include <inttypes.h>
 
 #include "common/platform/os/mem.h"
-#include "services/gateway/etcd/etcd.pb-c.h"
+#include "services/gateway/etcd/message/etcd.pb-c.h"
 #include "tests/oracle/model/model.h"
 #include "tests/whole/system/trace.h"
 

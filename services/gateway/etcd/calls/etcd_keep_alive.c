@@ -1,0 +1,244 @@
+/*
+ * A stream of keep-alives. They run at the same time, and are answered in their order.
+ *
+ * A lease has one renewal under way at a time. It answers the keep-alives of all streams that were
+ * read before it began, so each lasts its TTL from its arrival, and none misses a revocation.
+ *
+ * Over JSON the results are sent together, so that a failure has a status. In a stream it would be
+ * a message without a TTL, which those clients read as "the lease is gone".
+ */
+#include <search.h>
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/gateway/etcd/steps/etcd_grant.h"
+#include "services/gateway/etcd/calls/etcd_handlers.h"
+
+/* So many of a stream's oldest keep-alives may start a renewal. */
+#define ACTIVE_MAX 1024u
+/* A stream is read far beyond them, so that repeats are known before their renewal begins. */
+#define KEEP_ALIVES_MAX 131072u
+#define READS_PER_TURN 1024u
+/* What the library holds for one renewal, roughly. */
+#define RENEWAL_BYTES 4096u
+
+/* It exists while a keep-alive refers to it. */
+struct lease {
+    int64_t id;                  /* first, for etcd_id_order */
+    struct list served;          /* keep-alives that the renewal under way will answer */
+    struct list active, passive; /* those that wait for the next one */
+    struct keep_alive *owner;    /* whose stream runs the renewal; NULL: none is under way */
+    struct etcd_grant *grant;
+};
+
+struct keep_alive {
+    struct list_link in_job, in_lease;
+    struct job *job;
+    struct lease *lease; /* NULL: it has its answer */
+    int64_t id, ttl_s;
+};
+
+#define KEEP_ALIVE_BYTES (sizeof(struct keep_alive) + sizeof(struct lease))
+
+struct job {
+    struct etcd_request request;
+    struct list active, passive; /* together in the order of their arrival */
+    uint32_t n_active, n;
+    struct timer turn;
+};
+
+static void go_on(void *state);
+
+static void go_on_soon(struct job *job)
+{
+    timer_start(&job->turn, job->request.caller, 0, go_on, job);
+}
+
+static void move_all(struct list *to, struct list *from)
+{
+    while (from->first != NULL)
+        list_append(to, from->first);
+}
+
+/* ---- one lease ---- */
+
+static struct lease *find_or_add(struct etcd_memory *memory, int64_t id)
+{
+    void **place = (void **)tfind(&id, &memory->renewals, etcd_id_order);
+
+    if (place != NULL)
+        return *place;
+    struct lease *lease = mem_new(1, sizeof(*lease));
+    lease->id = id;
+    place = (void **)tsearch(lease, &memory->renewals, etcd_id_order);
+    MUST(place != NULL);
+    return lease;
+}
+
+static void on_renewed(void *state);
+
+/* Starts the lease's next renewal if one is due, or frees the lease if nothing waits for it. */
+static void settle(struct etcd_memory *memory, struct lease *lease)
+{
+    if (lease->owner != NULL)
+        return;
+    if (lease->active.first != NULL) {
+        lease->owner = OWNER_OF(lease->active.first, struct keep_alive, in_lease);
+        move_all(&lease->served, &lease->active);
+        move_all(&lease->served, &lease->passive);
+        lease->grant = mem_new(1, sizeof(*lease->grant));
+        *lease->grant = (struct etcd_grant){
+            .request = &lease->owner->job->request, .done = on_renewed, .state = lease};
+        exchange_charge(lease->grant->request->exchange, RENEWAL_BYTES);
+        etcd_grant_renew(lease->grant, lease->id);
+    } else if (lease->passive.first == NULL) {
+        (void)tdelete(lease, &memory->renewals, etcd_id_order);
+        free(lease);
+    }
+}
+
+static void end_renewal(struct lease *lease)
+{
+    exchange_refund(lease->grant->request->exchange, RENEWAL_BYTES);
+    etcd_grant_cancel(lease->grant);
+    free(lease->grant);
+    lease->grant = NULL;
+    lease->owner = NULL;
+}
+
+static void on_renewed(void *state)
+{
+    struct lease *lease = state;
+    struct etcd_memory *memory = lease->grant->request->memory;
+
+    while (lease->served.first != NULL) {
+        struct keep_alive *served = OWNER_OF(lease->served.first, struct keep_alive, in_lease);
+        list_remove(&served->in_lease);
+        served->lease = NULL;
+        served->ttl_s = lease->grant->is_there ? lease->grant->lease.ttl_s : 0;
+        if (served->job->active.first == &served->in_job)
+            go_on_soon(served->job);
+    }
+    end_renewal(lease);
+    if (lease->active.first != NULL)
+        etcd_request_extend(
+            &OWNER_OF(lease->active.first, struct keep_alive, in_lease)->job->request);
+    settle(memory, lease);
+}
+
+/* ---- one stream ---- */
+
+/* If it runs a renewal, another stream that waits for it takes over. */
+static void drop(struct job *job, struct keep_alive *keep_alive)
+{
+    struct lease *lease = keep_alive->lease;
+
+    list_remove(&keep_alive->in_job);
+    list_remove(&keep_alive->in_lease);
+    if (lease != NULL && lease->owner == keep_alive) {
+        end_renewal(lease);
+        move_all(&lease->active, &lease->served);
+    }
+    if (lease != NULL)
+        settle(job->request.memory, lease);
+    exchange_refund(job->request.exchange, KEEP_ALIVE_BYTES);
+    job->n--;
+    free(keep_alive);
+}
+
+/* The newest go first, so that none takes over from an older one of this stream. */
+static void release(void *state)
+{
+    struct job *job = state;
+
+    move_all(&job->active, &job->passive);
+    for (struct list_link *link = job->active.last, *previous; link != NULL; link = previous) {
+        previous = link->previous;
+        drop(job, OWNER_OF(link, struct keep_alive, in_job));
+    }
+    timer_cancel(&job->turn);
+    etcd_request_release(&job->request);
+}
+
+static void send_answers(struct job *job)
+{
+    for (struct list_link *link = job->active.first, *next; link != NULL; link = next) {
+        struct keep_alive *first = OWNER_OF(link, struct keep_alive, in_job);
+        Etcd__LeaseResponse response = ETCD__LEASE_RESPONSE__INIT;
+        if (first->lease != NULL || !exchange_has_room(job->request.exchange))
+            return;
+        next = link->next;
+        response.id = first->id;
+        response.ttl = first->ttl_s;
+        etcd_request_send(&job->request, &response, job->request.memory->revision);
+        job->n_active--;
+        drop(job, first);
+    }
+}
+
+/* False: no message waits, or there is no room for it. Reading leaves memory for the renewals. */
+static bool read_next(struct job *job)
+{
+    struct etcd_arena arena = {.blocks = NULL};
+    const uint64_t n_renewals = job->n < ACTIVE_MAX ? job->n : ACTIVE_MAX;
+
+    if (job->n >= KEEP_ALIVES_MAX ||
+        (job->n > 0 && !exchange_fits(job->request.exchange, n_renewals * RENEWAL_BYTES)))
+        return false;
+    const Etcd__LeaseId *asked =
+        etcd_request_next(&job->request, &etcd__lease_id__descriptor, &arena);
+    if (asked != NULL) {
+        struct keep_alive *keep_alive = mem_new(1, sizeof(*keep_alive));
+        *keep_alive = (struct keep_alive){
+            .job = job, .lease = find_or_add(job->request.memory, asked->id), .id = asked->id};
+        list_append(&job->passive, &keep_alive->in_job);
+        list_append(&keep_alive->lease->passive, &keep_alive->in_lease);
+        job->n++;
+        exchange_charge(job->request.exchange, KEEP_ALIVE_BYTES);
+    }
+    etcd_arena_release(&arena);
+    return asked != NULL;
+}
+
+static void activate_next(struct job *job)
+{
+    struct keep_alive *next = OWNER_OF(job->passive.first, struct keep_alive, in_job);
+
+    list_append(&job->active, &next->in_job);
+    etcd_request_extend(&job->request);
+    if (job->n_active++ == 0 && next->lease == NULL)
+        go_on_soon(job);
+    if (next->lease == NULL || next->in_lease.list != &next->lease->passive)
+        return;
+    list_append(&next->lease->active, &next->in_lease);
+    settle(job->request.memory, next->lease);
+}
+
+static void go_on(void *state)
+{
+    struct job *job = state;
+    struct etcd_request *request = &job->request;
+    uint32_t n_read = 0;
+
+    send_answers(job);
+    while (n_read < READS_PER_TURN && read_next(job))
+        n_read++;
+    if (n_read == READS_PER_TURN)
+        go_on_soon(job);
+    while (job->passive.first != NULL && job->n_active < ACTIVE_MAX &&
+           exchange_has_room(request->exchange) &&
+           (job->n_active == 0 || exchange_fits(request->exchange, RENEWAL_BYTES)))
+        activate_next(job);
+    if (job->n == 0 && etcd_request_has_read_all(request))
+        etcd_request_end_stream(request);
+}
+
+void etcd_lease_keep_alive(struct exchange *exchange)
+{
+    struct job *job = exchange_keep(exchange, sizeof(*job), release);
+
+    etcd_request_begin(&job->request, exchange);
+    if (etcd_request_listen(&job->request, &etcd__lease_id__descriptor, go_on, go_on))
+        go_on(job);
+}

@@ -1,0 +1,244 @@
+/* The calls about leases, except keep-alives. */
+#include <stdlib.h>
+
+#include "common/platform/os/clock.h"
+#include "services/gateway/etcd/steps/etcd_grant.h"
+#include "services/gateway/etcd/calls/etcd_handlers.h"
+#include "common/platform/os/mem.h"
+
+#define SWEEP_PAUSE_MS 20u
+
+struct job {
+    struct etcd_request request;
+    struct etcd_grant grant;
+    struct pending read;
+    struct timer pause;
+    bool wants_keys;
+};
+
+static void release(void *state)
+{
+    struct job *job = state;
+
+    etcd_grant_cancel(&job->grant);
+    pending_cancel(&job->read);
+    timer_cancel(&job->pause);
+    etcd_request_release(&job->request);
+}
+
+static struct job *begin(struct exchange *exchange, void (*done)(void *state))
+{
+    struct job *job = exchange_keep(exchange, sizeof(*job), release);
+
+    etcd_request_begin(&job->request, exchange);
+    job->grant.request = &job->request;
+    job->grant.done = done;
+    job->grant.state = job;
+    return job;
+}
+
+static void list_keys(struct job *job, pending_fn *done)
+{
+    const struct apm2_selection keys = {
+        .prefix = job->request.parser.prefix, .lease = job->grant.resource, .omits_values = true};
+
+    etcd_request_list(&job->request, keys, (struct etcd_sequel){&job->read, done, job});
+}
+
+/* The same ID may have been granted again. */
+static bool is_of_grant(const struct job *job, const struct apm2_object *object)
+{
+    return memcmp(object->lease_id, job->grant.lease.grant, APM2_HASH_BYTES) == 0;
+}
+
+/* ---- grant ---- */
+
+static void on_granted(void *state)
+{
+    Etcd__LeaseResponse response = ETCD__LEASE_RESPONSE__INIT;
+    struct job *job = state;
+
+    response.id = job->grant.lease.id;
+    response.ttl = job->grant.lease.ttl_s;
+    if (job->grant.is_there)
+        etcd_request_answer(&job->request, &response, job->request.memory->revision);
+    else
+        etcd_request_refuse(&job->request, ETCD_GRANT_ENDED);
+}
+
+void etcd_lease_grant(struct exchange *exchange)
+{
+    struct job *job = begin(exchange, on_granted);
+    const Etcd__GrantRequest *asked =
+        etcd_request_read(&job->request, &etcd__grant_request__descriptor);
+
+    if (asked != NULL)
+        etcd_grant_issue(&job->grant, asked->id, asked->ttl);
+}
+
+/* ---- revoke ---- */
+
+static void on_keys_left(void *state, struct apm2_call *call);
+
+static void look_for_keys(void *state)
+{
+    list_keys(state, on_keys_left);
+}
+
+static void on_keys_left(void *state, struct apm2_call *call)
+{
+    struct job *job = state;
+    const struct apm2_objects *keys = apm2_call_objects(call);
+    size_t i = 0;
+
+    while (keys != NULL && i < keys->n && !is_of_grant(job, keys->list[i]))
+        i++;
+    if (keys != NULL && i == keys->n) {
+        Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
+        etcd_request_answer(&job->request, &response, keys->revision);
+    } else if (etcd_request_is_late(&job->request)) {
+        etcd_request_refuse(&job->request, ETCD_UNDECIDED);
+    } else {
+        timer_start(&job->pause, job->request.caller, SWEEP_PAUSE_MS, look_for_keys, job);
+    }
+}
+
+static void on_revoked(void *state)
+{
+    struct job *job = state;
+
+    if (job->grant.is_there)
+        look_for_keys(job);
+    else
+        etcd_request_refuse(&job->request, ETCD_LEASE_NOT_FOUND);
+}
+
+void etcd_lease_revoke(struct exchange *exchange)
+{
+    struct job *job = begin(exchange, on_revoked);
+    const Etcd__LeaseId *asked = etcd_request_read(&job->request, &etcd__lease_id__descriptor);
+
+    if (asked != NULL)
+        etcd_grant_release(&job->grant, asked->id);
+}
+
+/* ---- time to live ---- */
+
+static void answer_time_to_live(struct job *job, const struct apm2_objects *keys)
+{
+    Etcd__TimeToLiveResponse response = ETCD__TIME_TO_LIVE_RESPONSE__INIT;
+    const struct etcd_grant *grant = &job->grant;
+    struct etcd_request *request = &job->request;
+    size_t n = keys != NULL ? keys->n : 0;
+
+    response.id = grant->lease.id;
+    response.ttl = grant->is_there
+                       ? etcd_term_left_s(grant->lease.ttl_s, grant->expires_ms, clock_wall_ms())
+                       : -1;
+    response.grantedttl = grant->is_there ? grant->lease.ttl_s : 0;
+    response.keys = etcd_arena_new(&request->arena, n, sizeof(*response.keys));
+    for (size_t i = 0; i < n; i++)
+        if (is_of_grant(job, keys->list[i]))
+            response.keys[response.n_keys++] =
+                etcd_message_key(&request->arena, request->parser.prefix, keys->list[i]->name);
+    etcd_request_answer(request, &response, request->memory->revision);
+}
+
+static void on_keys(void *state, struct apm2_call *call)
+{
+    struct job *job = state;
+
+    if (!etcd_request_check(&job->request, call))
+        return;
+    const struct apm2_objects *keys = apm2_call_objects(call);
+    for (size_t i = 0; i < keys->n; i++) {
+        const struct etcd_range key = {ETCD_RANGE_ONE, keys->list[i]->name, ""};
+        if (!etcd_request_may(&job->request, &key, false)) {
+            etcd_request_refuse(&job->request, ETCD_DENIED);
+            return;
+        }
+    }
+    answer_time_to_live(job, keys);
+}
+
+static void on_found(void *state)
+{
+    struct job *job = state;
+
+    if (job->wants_keys && job->grant.is_there)
+        list_keys(job, on_keys);
+    else
+        answer_time_to_live(job, NULL);
+}
+
+void etcd_lease_time_to_live(struct exchange *exchange)
+{
+    struct job *job = begin(exchange, on_found);
+    const Etcd__TimeToLiveRequest *asked =
+        etcd_request_read(&job->request, &etcd__time_to_live_request__descriptor);
+
+    if (asked == NULL)
+        return;
+    job->wants_keys = asked->keys;
+    etcd_grant_find(&job->grant, asked->id);
+}
+
+/* ---- the list ---- */
+
+static void add_page(struct etcd_request *request, const char *page, Etcd__LeasesResponse *response)
+{
+    json_t *body = json_loads(page, 0, NULL);
+    const json_t *rows = json_object_get(body, "leases");
+
+    response->leases =
+        mem_resize((void *)response->leases,
+                   (response->n_leases + json_array_size(rows) + 1) * sizeof(Etcd__LeaseId *));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *resource = json_object_get(json_array_get(rows, i), "resource");
+        Etcd__LeaseId *lease = etcd_message_new(&request->arena, &etcd__lease_id__descriptor);
+        lease->id = etcd_name_to_lease(request->parser.prefix, json_string_value(resource));
+        if (lease->id != 0)
+            response->leases[response->n_leases++] = lease;
+    }
+    json_decref(body);
+}
+
+/* Without a call, there are none. */
+static void on_leases(void *state, struct apm2_call *call)
+{
+    Etcd__LeasesResponse response = ETCD__LEASES_RESPONSE__INIT;
+    struct job *job = state;
+
+    if (call != NULL && !etcd_request_check(&job->request, call))
+        return;
+    for (bool is_last = call == NULL; !is_last;) {
+        char *page = apm2_call_next_page(call, &is_last);
+        add_page(&job->request, page, &response);
+        free(page);
+    }
+    etcd_request_answer(&job->request, &response, job->request.memory->revision);
+    free((void *)response.leases);
+}
+
+void etcd_lease_list(struct exchange *exchange)
+{
+    struct job *job = begin(exchange, NULL);
+    struct etcd_request *request = &job->request;
+    struct apm2_error_detail why;
+    struct apm2_call *list;
+    struct etcd_name prefix;
+
+    if (!etcd_name_of_leases(request->parser.prefix, &prefix)) {
+        on_leases(job, NULL);
+        return;
+    }
+    json_t *json = json_pack("{s:s}", "prefix", prefix.text);
+    char *args = json_dumps(json, JSON_COMPACT);
+    const struct apm2_question question = {"leases", args, etcd_request_left_ms(request)};
+    if (apm2_call_confirm(caller_session(request->caller), &question, &list, &why))
+        pending_start(&job->read, list, on_leases, job);
+    else
+        etcd_request_fail_for(request, &why);
+    free(args);
+    json_decref(json);
+}

@@ -1,0 +1,268 @@
+/*
+ * Waiting for a lock, or to be elected: both enter an etcd_queue, and end at its front.
+ *
+ * A waiter that hangs up is withdrawn. That delete may be ordered late, after the client has asked
+ * again and got the lock. So each request writes its key anew, and the delete expects that write.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+#include "services/gateway/etcd/steps/etcd_grant.h"
+#include "services/gateway/etcd/calls/etcd_handlers.h"
+#include "services/gateway/etcd/steps/etcd_queue.h"
+
+/* Of the lease that etcd grants to a request without one. */
+#define DEFAULT_TTL_S 60
+#define WITHDRAWAL_TIMEOUT_MS 60000u
+
+struct job {
+    struct etcd_queue queue;
+    struct etcd_grant grant;
+    Etcd__LeaderKey own;
+    ProtobufCBinaryData value;
+    struct etcd_name name;      /* of its key */
+    struct etcd_name before[2]; /* room for that of the key before it */
+    uint64_t revision;          /* of this request's put */
+    bool is_election, is_counted, is_waiting;
+};
+
+/* ---- withdrawing ---- */
+
+struct withdrawal {
+    struct list_link link;
+    struct pending pending;
+};
+
+static void on_withdrawn(void *state, struct apm2_call *call)
+{
+    struct withdrawal *withdrawal = state;
+
+    (void)call;
+    list_remove(&withdrawal->link);
+    free(withdrawal);
+}
+
+void etcd_lock_cancel_withdrawals(struct list *withdrawals)
+{
+    for (struct list_link *link = withdrawals->first, *next; link != NULL; link = next) {
+        struct withdrawal *withdrawal = OWNER_OF(link, struct withdrawal, link);
+        next = link->next;
+        pending_cancel(&withdrawal->pending);
+        on_withdrawn(withdrawal, NULL);
+    }
+}
+
+/* If it fails, the key ends with its lease. */
+static void withdraw(const struct job *job)
+{
+    const struct apm2_transaction transaction = {
+        .size = sizeof(transaction),
+        .expectations =
+            &(struct apm2_expectation){.name = job->name.text, .revision = job->revision},
+        .n_expectations = 1,
+        .changes = &(struct apm2_change){.name = job->name.text, .is_delete = true},
+        .n_changes = 1,
+        .timeout_ms = WITHDRAWAL_TIMEOUT_MS,
+    };
+    struct apm2_call *call;
+
+    if (!apm2_call_change(caller_session(job->queue.request.caller), &transaction, &call, NULL))
+        return;
+    struct withdrawal *withdrawal = mem_new(1, sizeof(*withdrawal));
+    list_append(&job->queue.request.memory->withdrawals, &withdrawal->link);
+    pending_start(&withdrawal->pending, call, on_withdrawn, withdrawal);
+}
+
+static void release(void *state)
+{
+    struct job *job = state;
+
+    etcd_grant_cancel(&job->grant);
+    if (job->is_waiting)
+        withdraw(job);
+    etcd_queue_release(&job->queue);
+}
+
+/* ---- waiting ---- */
+
+static void on_contenders(void *state, const struct etcd_result *result);
+
+static void list_contenders(void *state)
+{
+    struct etcd_queue *queue = state;
+
+    etcd_feed_stop(&queue->feed);
+    etcd_request_extend(&queue->request);
+    queue->all.keys_only = true;
+    etcd_run_start(&queue->run, &queue->request, &queue->all, on_contenders);
+}
+
+/* The feed only says when to look again. The list decides. */
+static void on_news(void *state)
+{
+    struct etcd_queue *queue = state;
+    struct etcd_batch batch;
+    enum etcd_feed_news news = etcd_feed_next(&queue->feed, &batch);
+
+    if (news == ETCD_FEED_CHANGES)
+        list_contenders(queue);
+    else if (news != ETCD_FEED_NOTHING)
+        etcd_queue_try_again(queue, NULL, list_contenders);
+}
+
+static void wait_for(struct job *job, struct span key, uint64_t revision)
+{
+    struct etcd_request *request = &job->queue.request;
+
+    job->is_waiting = true;
+    job->is_counted = job->is_counted || exchange_count_watch(request->exchange);
+    if (job->is_counted)
+        etcd_queue_follow(&job->queue,
+                          etcd_range_of(request->parser.prefix, key, span_of(NULL, 0), job->before),
+                          revision, on_news);
+    else
+        exchange_refuse(request->exchange, REFUSAL_TOO_MANY,
+                        "this caller has too many watches and waiters for locks; close some");
+}
+
+static void answer(struct job *job, uint64_t revision)
+{
+    Etcd__CampaignResponse elected = ETCD__CAMPAIGN_RESPONSE__INIT;
+    Etcd__LockResponse locked = ETCD__LOCK_RESPONSE__INIT;
+
+    elected.leader = &job->own;
+    locked.key = job->own.key;
+    etcd_request_answer(&job->queue.request, job->is_election ? &elected.base : &locked.base,
+                        revision);
+}
+
+static void on_contenders(void *state, const struct etcd_result *result)
+{
+    const Etcd__RangeResponse *all = result->response;
+    struct job *job = state;
+    size_t i = 0;
+
+    if (result->error != NULL) {
+        etcd_queue_try_again(&job->queue, result->error, list_contenders);
+        return;
+    }
+    while (i < all->n_kvs && !span_eq(etcd_span(all->kvs[i]->key), etcd_span(job->own.key)))
+        i++;
+    job->is_waiting = false;
+    if (i == all->n_kvs) {
+        etcd_request_refuse(&job->queue.request, ETCD_LOCK_EXPIRED);
+    } else if (i > 0) {
+        wait_for(job, etcd_span(all->kvs[i - 1]->key), result->revision);
+    } else {
+        job->own.rev = all->kvs[0]->create_revision;
+        answer(job, result->revision);
+    }
+}
+
+/* ---- entering ---- */
+
+static void on_entered(void *state, const struct etcd_result *result)
+{
+    struct job *job = state;
+
+    job->revision = result->revision;
+    if (result->error == NULL)
+        list_contenders(job);
+    else if (result->error->kind == ETCD_LEASE_NOT_FOUND)
+        etcd_request_refuse(&job->queue.request, ETCD_LOCK_WITHOUT_LEASE);
+    else
+        etcd_request_fail(&job->queue.request, result->error);
+}
+
+static void enter(void *state)
+{
+    Etcd__PutRequest put = ETCD__PUT_REQUEST__INIT;
+    struct job *job = state;
+    struct etcd_request *request = &job->queue.request;
+    int64_t lease = job->grant.lease.id;
+    struct buf key;
+
+    buf_init(&key, EXCHANGE_LARGE_BODY_BYTES_MAX);
+    buf_append_span(&key, etcd_span(job->queue.all.key));
+    buf_printf(&key, "%s%" PRIx64, lease < 0 ? "-" : "",
+               lease < 0 ? -(uint64_t)lease : (uint64_t)lease);
+    put.key = job->own.key =
+        etcd_bytes(etcd_arena_copy(&request->arena, key.data, key.size), key.size);
+    put.lease = job->own.lease = lease;
+    put.value = job->value;
+    buf_release(&key);
+    (void)etcd_name_of_key(request->parser.prefix, etcd_span(put.key), &job->name);
+    etcd_run_start(&job->queue.run, request, &put, on_entered);
+}
+
+static struct job *begin(struct exchange *exchange)
+{
+    struct job *job = exchange_keep(exchange, sizeof(*job), release);
+
+    etcd_request_begin(&job->queue.request, exchange);
+    return job;
+}
+
+static void contend(struct job *job, ProtobufCBinaryData name, int64_t lease)
+{
+    etcd__leader_key__init(&job->own);
+    job->own.name = name;
+    etcd_queue_name(&job->queue, name);
+    job->grant = (struct etcd_grant){
+        .request = &job->queue.request, .done = enter, .state = job, .lease.id = lease};
+    if (lease != 0)
+        enter(job);
+    else
+        etcd_grant_issue(&job->grant, 0, DEFAULT_TTL_S);
+}
+
+void etcd_lock(struct exchange *exchange)
+{
+    struct job *job = begin(exchange);
+    const Etcd__LockRequest *asked =
+        etcd_request_read(&job->queue.request, &etcd__lock_request__descriptor);
+
+    if (asked != NULL)
+        contend(job, asked->name, asked->lease);
+}
+
+void etcd_lock_campaign(struct exchange *exchange)
+{
+    struct job *job = begin(exchange);
+    const Etcd__CampaignRequest *asked =
+        etcd_request_read(&job->queue.request, &etcd__campaign_request__descriptor);
+
+    if (asked == NULL)
+        return;
+    job->is_election = true;
+    job->value = asked->value;
+    contend(job, asked->name, asked->lease);
+}
+
+/* ---- leaving ---- */
+
+static void on_left(void *request, const struct etcd_result *result)
+{
+    Etcd__HeaderResponse response = ETCD__HEADER_RESPONSE__INIT;
+
+    if (result->error == NULL)
+        etcd_request_answer(request, &response, result->revision);
+    else if (result->error->kind == ETCD_EMPTY_KEY)
+        etcd_request_refuse(request, ETCD_LOCK_WITHOUT_KEY);
+    else
+        etcd_request_fail(request, result->error);
+}
+
+void etcd_lock_release(struct exchange *exchange)
+{
+    struct etcd_queue *queue = &begin(exchange)->queue;
+    const Etcd__UnlockRequest *asked =
+        etcd_request_read(&queue->request, &etcd__unlock_request__descriptor);
+    Etcd__DeleteRequest leave = ETCD__DELETE_REQUEST__INIT;
+
+    if (asked == NULL)
+        return;
+    leave.key = asked->key;
+    etcd_run_start(&queue->run, &queue->request, &leave, on_left);
+}

@@ -1,0 +1,439 @@
+/*
+ * A stream of watches. Its messages take effect in their order, each after a sync.
+ *
+ * Once the client can send no more, as over JSON, the stream ends with its last watcher. etcd keeps
+ * it open, but Patroni ignores a cancellation, and would then go on believing what it has cached.
+ */
+#include <search.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "services/gateway/etcd/calls/etcd_handlers.h"
+#include "services/gateway/etcd/steps/etcd_watcher.h"
+
+#define NO_WATCH_ID (-1)
+#define WISHES_MAX 128u
+#define WISH_BYTES 2048u /* counted for each that waits */
+#define PROGRESS_EVERY_MS 5000u
+
+enum wish_kind { WISH_CREATE, WISH_CANCEL, WISH_PROGRESS, WISH_COMPACTED };
+
+/* What is done after the next sync. */
+struct wish {
+    struct list_link link;
+    enum wish_kind kind;
+    int64_t id;
+    struct etcd_watcher *watcher; /* to be created */
+    uint64_t revision;            /* its first, or for WISH_COMPACTED the oldest; 0: by the sync */
+    const char *flaw;             /* why it cannot be created; NULL: it can */
+};
+
+struct job {
+    struct etcd_request request;
+    struct list watchers;
+    void *by_id;         /* the same, as a tree of tsearch */
+    struct list blocked; /* those that wait for room */
+    uint32_t n_watchers;
+    int64_t next_id;
+    struct list unasked, asked; /* wishes */
+    struct etcd_wait sync;
+    uint64_t n_progress_owed, progress_revision;
+    bool is_ticking;
+    struct timer tick, progress;
+    bool is_progress_due;
+    bool has_progress; /* at the last look, every watcher had reached `progress_revision` */
+    struct etcd_wait tick_sync;
+};
+
+static struct etcd_watcher *watcher_of(struct list_link *link)
+{
+    return OWNER_OF(link, struct etcd_watcher, link);
+}
+
+static void free_wishes(struct job *job, struct list *wishes)
+{
+    for (struct list_link *link = wishes->first, *next; link != NULL; link = next) {
+        struct wish *wish = OWNER_OF(link, struct wish, link);
+        next = link->next;
+        etcd_watcher_free(wish->watcher);
+        exchange_refund(job->request.exchange, WISH_BYTES);
+        free(wish);
+    }
+    *wishes = (struct list){NULL, NULL};
+}
+
+static void free_watcher(struct job *job, struct etcd_watcher *watcher)
+{
+    (void)tdelete(watcher, &job->by_id, etcd_id_order);
+    etcd_watcher_free(watcher);
+}
+
+static void release(void *state)
+{
+    struct job *job = state;
+
+    while (job->watchers.first != NULL)
+        free_watcher(job, watcher_of(job->watchers.first));
+    free_wishes(job, &job->unasked);
+    free_wishes(job, &job->asked);
+    etcd_wait_cancel(&job->sync);
+    etcd_wait_cancel(&job->tick_sync);
+    timer_cancel(&job->tick);
+    timer_cancel(&job->progress);
+    etcd_request_release(&job->request);
+}
+
+static void add_wish(struct job *job, struct wish wish)
+{
+    struct wish *kept = mem_new(1, sizeof(*kept));
+
+    *kept = wish;
+    exchange_charge(job->request.exchange, WISH_BYTES);
+    list_append(&job->unasked, &kept->link);
+}
+
+static Etcd__WatchResponse response_for(int64_t id)
+{
+    Etcd__WatchResponse response = ETCD__WATCH_RESPONSE__INIT;
+
+    response.watch_id = id;
+    return response;
+}
+
+/* ---- progress ---- */
+
+/* A client resumes all its watches behind this revision. So each has sent all changes up to it, and
+ * none a later one. */
+static void tell_progress(struct job *job)
+{
+    Etcd__WatchResponse response = response_for(NO_WATCH_ID);
+    bool has_all = true;
+
+    if (job->n_progress_owed == 0)
+        return;
+    for (struct list_link *link = job->watchers.first; link != NULL; link = link->next)
+        if (watcher_of(link)->sent_up_to > job->progress_revision)
+            job->progress_revision = watcher_of(link)->sent_up_to;
+    for (struct list_link *link = job->watchers.first; link != NULL; link = link->next)
+        has_all &= etcd_feed_reach(&watcher_of(link)->feed, job->progress_revision);
+    job->has_progress = has_all;
+    for (; has_all && job->n_progress_owed > 0 && exchange_has_room(job->request.exchange);
+         job->n_progress_owed--)
+        etcd_request_send(&job->request, &response, job->progress_revision);
+}
+
+static void on_progress_due(void *state)
+{
+    struct job *job = state;
+
+    job->is_progress_due = false;
+    tell_progress(job);
+}
+
+/* It looks at every watcher, so it waits until those that are due have had their turn. */
+static void tell_progress_soon(struct job *job)
+{
+    if (job->n_progress_owed == 0 || job->is_progress_due)
+        return;
+    job->is_progress_due = true;
+    timer_start(&job->progress, job->request.caller, job->n_watchers / 1000, on_progress_due, job);
+}
+
+static void on_tick(void *state)
+{
+    struct job *job = state;
+
+    etcd_request_extend(&job->request);
+    etcd_mirror_sync(&job->request.memory->mirror, &job->tick_sync,
+                     etcd_request_wait_ms(&job->request));
+}
+
+/* Ticks fall on whole seconds, so that many streams share a sync. */
+static void await_tick(struct job *job)
+{
+    job->is_ticking = true;
+    timer_start(&job->tick, job->request.caller, PROGRESS_EVERY_MS - clock_mono_ms() % 1000,
+                on_tick, job);
+}
+
+static void on_ticked(void *state, const struct etcd_error *error)
+{
+    struct job *job = state;
+    uint64_t present = job->tick_sync.revision;
+
+    for (struct list_link *link = job->watchers.first; link != NULL && error == NULL;
+         link = link->next) {
+        struct etcd_watcher *watcher = watcher_of(link);
+        Etcd__WatchResponse response = response_for(watcher->id);
+        if (!watcher->wants_progress)
+            continue;
+        (void)etcd_feed_reach(&watcher->feed, present);
+        if (!watcher->has_sent && watcher->feed.revision > 0 && watcher->feed.revision <= present &&
+            exchange_has_room(job->request.exchange))
+            etcd_request_send(&job->request, &response, watcher->feed.revision);
+        watcher->has_sent = false;
+    }
+    await_tick(job);
+}
+
+/* ---- watchers ---- */
+
+static void read_wishes(void *state);
+
+static struct etcd_watcher *find(const struct job *job, int64_t id)
+{
+    void **place = (void **)tfind(&id, &job->by_id, etcd_id_order);
+
+    return place != NULL ? *place : NULL;
+}
+
+/* The stream itself counts as its first watch. */
+static void remove_watcher(struct job *job, struct etcd_watcher *watcher)
+{
+    if (--job->n_watchers > 0)
+        exchange_uncount_watch(job->request.exchange);
+    free_watcher(job, watcher);
+}
+
+/* A failure ends the stream only if it concerns the caller, or if nothing else can use the stream.
+ */
+static void fail_watcher(struct job *job, struct etcd_watcher *watcher,
+                         const struct etcd_error *error)
+{
+    Etcd__WatchResponse response = response_for(watcher->id);
+    struct etcd_error_text reason = etcd_error_text(error);
+
+    if (error->kind == ETCD_DENIED ||
+        (job->n_watchers == 1 && etcd_request_has_read_all(&job->request))) {
+        etcd_request_fail(&job->request, error);
+        return;
+    }
+    response.canceled = true;
+    response.cancel_reason = reason.text;
+    etcd_request_send(&job->request, &response, ETCD_NO_REVISION);
+    remove_watcher(job, watcher);
+}
+
+static void on_news(void *state)
+{
+    struct etcd_watcher *watcher = state;
+    struct job *job = OWNER_OF(watcher->request, struct job, request);
+    UNCLEARED struct etcd_batch batch;
+
+    if (watcher->has_ended)
+        return;
+    enum etcd_feed_news news = etcd_watcher_send(watcher, &batch);
+    if (news == ETCD_FEED_FAILED) {
+        fail_watcher(job, watcher, &batch.error);
+    } else if (news == ETCD_FEED_COMPACTED) {
+        watcher->has_ended = true;
+        etcd_feed_stop(&watcher->feed);
+        add_wish(job, (struct wish){.kind = WISH_COMPACTED,
+                                    .id = watcher->id,
+                                    .revision = batch.oldest_revision});
+        read_wishes(job);
+    } else if (!exchange_has_room(job->request.exchange)) {
+        etcd_feed_pause(&watcher->feed);
+        if (watcher->in_blocked.list == NULL)
+            list_append(&job->blocked, &watcher->in_blocked);
+    }
+    tell_progress_soon(job);
+}
+
+/* The watchers take turns at being first, or a busy one would use up all room. */
+static void on_room(void *state)
+{
+    struct job *job = state;
+
+    read_wishes(job);
+    if (job->has_progress)
+        tell_progress(job); /* before a busy watcher takes the room */
+    tell_progress_soon(job);
+    while (job->blocked.first != NULL && exchange_has_room(job->request.exchange)) {
+        struct etcd_watcher *watcher =
+            OWNER_OF(job->blocked.first, struct etcd_watcher, in_blocked);
+        list_remove(&watcher->in_blocked);
+        on_news(watcher);
+    }
+}
+
+/* With `oldest_revision`, the client reads the keys again, and watches from there. */
+static void cancel(struct job *job, struct etcd_watcher *watcher, uint64_t oldest_revision)
+{
+    Etcd__WatchResponse response = response_for(watcher->id);
+
+    response.canceled = true;
+    response.compact_revision = (int64_t)oldest_revision;
+    etcd_request_send(&job->request, &response,
+                      oldest_revision != 0 ? ETCD_NO_REVISION : job->sync.revision);
+    remove_watcher(job, watcher);
+}
+
+/* NULL: the watcher may be created, and is counted. */
+static const char *admit(struct job *job, const struct wish *wish)
+{
+    if (wish->flaw != NULL)
+        return wish->flaw;
+    if (!etcd_request_may(&job->request, &wish->watcher->feed.range, false))
+        return "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+    if (wish->watcher->id != 0 && find(job, wish->watcher->id) != NULL)
+        return "mvcc: duplicate watch ID provided on the WatchStream";
+    if (job->n_watchers > 0 && !exchange_count_watch(job->request.exchange))
+        return etcd_error_row(ETCD_TOO_MANY_REQUESTS)->text;
+    return NULL;
+}
+
+static void create(struct job *job, struct wish *wish)
+{
+    struct etcd_watcher *watcher = wish->watcher;
+    const char *refusal = admit(job, wish);
+    uint64_t compacted = etcd_mirror_compaction(&job->request.memory->mirror).revision;
+
+    if (refusal == NULL && watcher->id == 0) {
+        while (find(job, job->next_id) != NULL)
+            job->next_id++;
+        watcher->id = job->next_id++;
+    }
+    Etcd__WatchResponse response = response_for(refusal == NULL ? watcher->id : NO_WATCH_ID);
+    response.created = true;
+    response.canceled = refusal != NULL;
+    if (refusal != NULL)
+        response.cancel_reason = (char *)(uintptr_t)refusal;
+    etcd_request_send(&job->request, &response, job->sync.revision);
+    if (refusal != NULL)
+        return;
+    wish->watcher = NULL;
+    list_append(&job->watchers, &watcher->link);
+    const void *place = tsearch(watcher, &job->by_id, etcd_id_order);
+    MUST(place != NULL);
+    job->n_watchers++;
+    watcher->feed.wake = on_news;
+    etcd_feed_start(&watcher->feed, wish->revision != 0 ? wish->revision - 1 : job->sync.revision);
+    if (!job->is_ticking && watcher->wants_progress)
+        await_tick(job);
+    if (wish->revision != 0 && wish->revision < compacted)
+        cancel(job, watcher, compacted);
+}
+
+/* ---- the client's messages ---- */
+
+static void fulfil(struct job *job, struct wish *wish)
+{
+    struct etcd_watcher *watcher = find(job, wish->id);
+
+    switch (wish->kind) {
+    case WISH_CREATE:
+        create(job, wish);
+        break;
+    case WISH_CANCEL:
+        if (watcher != NULL)
+            cancel(job, watcher, 0);
+        break;
+    case WISH_COMPACTED:
+        if (watcher != NULL && watcher->has_ended)
+            cancel(job, watcher, wish->revision != 0 ? wish->revision : job->sync.revision);
+        break;
+    case WISH_PROGRESS:
+        job->n_progress_owed++;
+        job->progress_revision = job->sync.revision;
+        break;
+    }
+}
+
+static void sync_wishes(struct job *job)
+{
+    etcd_request_extend(&job->request);
+    etcd_mirror_sync(&job->request.memory->mirror, &job->sync, etcd_request_wait_ms(&job->request));
+}
+
+static void on_synced(void *state, const struct etcd_error *error)
+{
+    struct job *job = state;
+
+    /* The wishes wait for the end of an outage, and the stream's watchers stay. */
+    if (error != NULL && error->kind == ETCD_UNAVAILABLE && job->request.is_streaming) {
+        sync_wishes(job);
+        return;
+    }
+    if (error != NULL)
+        etcd_request_fail(&job->request, error);
+    if (error != NULL || !etcd_request_begin_stream(&job->request, on_room))
+        return;
+    for (struct list_link *link = job->asked.first; link != NULL; link = link->next)
+        fulfil(job, OWNER_OF(link, struct wish, link));
+    job->request.memory->feeds.synced = job->sync.revision;
+    free_wishes(job, &job->asked);
+    tell_progress(job);
+    read_wishes(job);
+}
+
+static void wish_to_create(struct job *job, const Etcd__WatchCreate *asked)
+{
+    static const struct etcd_error negative = {ETCD_MALFORMED,
+                                               "\"start_revision\" must not be negative"};
+    const struct span end = etcd_span(asked->range_end);
+    struct wish wish = {.kind = WISH_CREATE,
+                        .watcher = etcd_watcher_new(&job->request, asked),
+                        .revision = (uint64_t)asked->start_revision};
+
+    if (end.size > 0 && !span_eq(end, span_of("", 1)) &&
+        etcd_value_cmp(etcd_span(asked->key), end) >= 0)
+        wish.flaw = "mvcc: watcher range is empty";
+    if (asked->start_revision < 0)
+        wish.flaw = negative.detail;
+    if (asked->start_revision < 0 &&
+        job->request.n_messages == 1) /* JSON can still give a status */
+        etcd_request_fail(&job->request, &negative);
+    add_wish(job, wish);
+}
+
+/* False: no message waits. An empty one cancels nothing. */
+static bool read_wish(struct job *job)
+{
+    struct etcd_arena arena = {.blocks = NULL};
+    const Etcd__WatchRequest *asked =
+        etcd_request_next(&job->request, &etcd__watch_request__descriptor, &arena);
+
+    if (asked != NULL && asked->create_request != NULL)
+        wish_to_create(job, asked->create_request);
+    else if (asked != NULL && asked->cancel_request != NULL)
+        add_wish(job, (struct wish){.kind = WISH_CANCEL, .id = asked->cancel_request->watch_id});
+    else if (asked != NULL)
+        add_wish(job, (struct wish){.kind = asked->progress_request != NULL ? WISH_PROGRESS
+                                                                            : WISH_CANCEL,
+                                    .id = NO_WATCH_ID});
+    etcd_arena_release(&arena);
+    return asked != NULL;
+}
+
+static void read_wishes(void *state)
+{
+    struct job *job = state;
+    struct etcd_request *request = &job->request;
+
+    if (!etcd_wait_is_idle(&job->sync))
+        return;
+    for (uint32_t n = 0; n < WISHES_MAX && exchange_has_room(request->exchange); n++)
+        if (!read_wish(job) || !exchange_fits(request->exchange, 0))
+            break;
+    while (job->unasked.first != NULL)
+        list_append(&job->asked, job->unasked.first);
+    if (job->asked.first != NULL)
+        sync_wishes(job);
+    else if (job->n_watchers == 0 && etcd_request_has_read_all(request))
+        etcd_request_end_stream(request);
+}
+
+void etcd_watch(struct exchange *exchange)
+{
+    struct job *job = exchange_keep(exchange, sizeof(*job), release);
+
+    etcd_request_begin(&job->request, exchange);
+    job->sync = (struct etcd_wait){.done = on_synced, .state = job};
+    job->tick_sync = (struct etcd_wait){.done = on_ticked, .state = job};
+    if (etcd_request_listen(&job->request, &etcd__watch_request__descriptor, read_wishes, on_room))
+        read_wishes(job);
+}

@@ -1,0 +1,67 @@
+/*
+ * etcd_memory - what the etcd API remembers of one caller between requests.
+ *
+ * All of it may be lost or out of date, so another gateway can take over at any time.
+ */
+#ifndef APM2_GATEWAY_ETCD_MEMORY_H
+#define APM2_GATEWAY_ETCD_MEMORY_H
+
+#include "services/gateway/etcd/etcd.h"
+#include "services/gateway/etcd/plan/etcd_large_writes.h"
+#include "services/gateway/etcd/mirror/etcd_mirror.h"
+#include "services/gateway/etcd/hub/etcd_replay.h"
+#include "services/gateway/server/caller.h"
+#include "services/libapm2/base/list.h"
+
+/* What a caller's feeds share. See etcd_feed.c. */
+struct etcd_feeds {
+    struct etcd_listener listener;
+    struct etcd_hub hub; /* of the mirror */
+    struct etcd_replay replay;
+    struct list on_ledger; /* feeds that follow the ledger by themselves */
+    struct list queued;    /* for a place among those */
+    struct list postponed; /* until the mirror has loaded */
+    uint32_t n_on_ledger;
+    size_t n_replayed_bytes; /* in their stores */
+    uint64_t synced;         /* the revision of a recent sync */
+    bool was_ready, was_loading;
+    struct timer turn;
+};
+
+struct etcd_memory {
+    /* The newest that was seen. Answers about leases carry it, as etcd's carry their member's. */
+    uint64_t revision;
+    uint32_t n_large; /* requests under way that may read much */
+    struct etcd_feeds feeds;
+    void *renewals;         /* a tree of tsearch; see etcd_keep_alive.c */
+    size_t n_refused_bytes; /* of the write that has raised NOSPACE; 0: none has */
+    struct etcd_large_writes large_writes;
+    struct etcd_mirror mirror;
+    struct etcd_lease *leases; /* see etcd_grant.c */
+    struct list withdrawals;   /* of waiters for a lock that have hung up */
+};
+
+static inline struct etcd_memory *etcd_memory_of(struct caller *caller)
+{
+    return caller_state(caller, &etcd_api);
+}
+
+/* For tsearch, on structs that begin with an ID that a client has chosen. */
+static inline int etcd_id_order(const void *a, const void *b)
+{
+    return (*(const int64_t *)a > *(const int64_t *)b) -
+           (*(const int64_t *)a < *(const int64_t *)b);
+}
+
+static inline void etcd_memory_see(struct etcd_memory *memory, uint64_t revision)
+{
+    memory->revision = revision > memory->revision ? revision : memory->revision;
+}
+
+/* etcd has no alarm for a lack of memory, so an outgrown mirror raises NOSPACE too. */
+static inline bool etcd_memory_has_alarm(const struct etcd_memory *memory)
+{
+    return memory->n_refused_bytes != 0 || memory->mirror.is_outgrown;
+}
+
+#endif

@@ -1,0 +1,320 @@
+#include "services/gateway/etcd/steps/etcd_grant.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdlib.h>
+#include <stdio.h>
+
+#include "common/platform/os/clock.h"
+#include "common/pure/base/hash.h"
+#include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
+#include "common/platform/os/mem.h"
+
+/* Leases whose grant and TTL are remembered, so that a renewal needs no read. */
+#define CACHE_SETS 8191u
+#define CACHE_WAYS 8u
+
+/* The lease's entry. A new one has no TTL, and replaces the least recently used of its set. */
+static struct etcd_lease *cached(const struct etcd_grant *grant)
+{
+    struct etcd_memory *memory = grant->request->memory;
+    size_t i = 0;
+
+    if (memory->leases == NULL)
+        memory->leases = mem_new((size_t)CACHE_SETS * CACHE_WAYS, sizeof(*memory->leases));
+    struct etcd_lease *set = &memory->leases[(uint64_t)grant->lease.id % CACHE_SETS * CACHE_WAYS];
+    while (i < CACHE_WAYS - 1 && set[i].id != grant->lease.id)
+        i++;
+    const struct etcd_lease entry =
+        set[i].id == grant->lease.id ? set[i] : (struct etcd_lease){.id = grant->lease.id};
+    memmove(set + 1, set, i * sizeof(*set));
+    set[0] = entry;
+    return set;
+}
+
+void etcd_grant_cancel(struct etcd_grant *grant)
+{
+    pending_cancel(&grant->pending);
+}
+
+static bool begin(struct etcd_grant *grant, int64_t id)
+{
+    struct etcd_arena arena = {.blocks =
+                                   NULL}; /* a stream of renewals must not fill the request's */
+    struct etcd_parser parser = {.arena = &arena, .prefix = grant->request->parser.prefix};
+
+    etcd_large_writes_note_lease(&grant->request->memory->large_writes, clock_mono_ms());
+    grant->lease = (struct etcd_lease){.id = id};
+    grant->expires_ms = 0;
+    grant->asked_ms = clock_wall_ms();
+    grant->wants_grace = exchange_rules(grant->request->exchange) >= RULES_GRACE;
+    grant->is_new = grant->is_from_cache = false;
+    (void)snprintf(grant->resource, sizeof(grant->resource), "%s", etcd_parse_lease(&parser, id));
+    if (!etcd_arena_is_good(&arena))
+        grant->request->arena.error = arena.error;
+    etcd_arena_release(&arena);
+    return etcd_request_is_valid(grant->request);
+}
+
+static void end(struct etcd_grant *grant, bool is_there)
+{
+    if (is_there)
+        *cached(grant) = grant->lease;
+    grant->is_there = is_there;
+    grant->done(grant->state);
+}
+
+static char *dump(json_t *json)
+{
+    char *text = json_dumps(json, JSON_COMPACT);
+
+    MUST(text != NULL);
+    json_decref(json);
+    return text;
+}
+
+/* Takes the payload, and adds the resource. */
+static void submit(struct etcd_grant *grant, const char *type, json_t *payload, pending_fn *done)
+{
+    struct etcd_request *request = grant->request;
+    struct apm2_error_detail why;
+    struct apm2_call *call;
+
+    MUST(json_object_set_new(payload, "resource", json_string(grant->resource)) == 0);
+    char *text = dump(json_pack("{s:s, s:o}", "type", type, "payload", payload));
+    const struct apm2_event_options options = {
+        .size = sizeof(options), .json = text, .timeout_ms = etcd_request_left_ms(request)};
+    if (apm2_call_event(caller_session(request->caller), &options, &call, &why))
+        pending_start(&grant->pending, call, done, grant);
+    else
+        etcd_request_fail_for(request, &why);
+    free(text);
+}
+
+static json_t *payload_with_id(const struct etcd_grant *grant)
+{
+    char id[2 * APM2_HASH_BYTES + 1];
+
+    hex_encode(grant->lease.grant, sizeof(grant->lease.grant), id);
+    return json_pack("{s:s}", "lease_id", id);
+}
+
+/* ---- finding ---- */
+
+static bool read_row(struct etcd_grant *grant, const json_t *row)
+{
+    const char *id = json_string_value(json_object_get(row, "id"));
+    const json_t *token = json_object_get(row, "token");
+
+    grant->lease.ttl_s = etcd_term_ttl_of(json_string_value(json_object_get(row, "holder")));
+    etcd_memory_see(grant->request->memory,
+                    token != NULL ? (uint64_t)json_integer_value(token) + 1 : 0);
+    grant->expires_ms = (uint64_t)json_integer_value(json_object_get(row, "expires_ms"));
+    return grant->lease.ttl_s > 0 && id != NULL &&
+           hex_decode(id, sizeof(grant->lease.grant), grant->lease.grant);
+}
+
+static void on_found(void *state, struct apm2_call *call)
+{
+    struct etcd_grant *grant = state;
+    struct etcd_error error;
+
+    if (!etcd_request_check(grant->request, call))
+        return;
+    json_t *body = json_loads(apm2_call_json(call), 0, NULL);
+    const json_t *rows = json_object_get(body, "leases");
+    bool is_gone = json_is_array(rows) && json_array_size(rows) == 0;
+    bool is_there = read_row(grant, json_array_get(rows, 0));
+    json_decref(body);
+    if (is_gone) {
+        end(grant, false);
+    } else if (is_there) {
+        grant->found(grant);
+    } else {
+        (void)etcd_error_explain(&error, ETCD_DENIED, "%s was not granted through the etcd API",
+                                 grant->resource);
+        etcd_request_fail(grant->request, &error);
+    }
+}
+
+enum age { OF_ANY_AGE, SINCE_RECOVERY };
+
+static void find(struct etcd_grant *grant, enum age age, void (*found)(struct etcd_grant *grant))
+{
+    struct etcd_request *request = grant->request;
+    char *args = dump(json_pack("{s:s, s:b}", "resource", grant->resource, "since_recovery",
+                                age == SINCE_RECOVERY));
+    const struct apm2_question question = {"leases", args, etcd_request_left_ms(request)};
+    struct apm2_error_detail why;
+    struct apm2_call *call;
+
+    grant->found = found;
+    if (apm2_call_ask(caller_session(request->caller), &question, &call, &why))
+        pending_start(&grant->pending, call, on_found, grant);
+    else
+        etcd_request_fail_for(request, &why);
+    free(args);
+}
+
+static void end_as_found(struct etcd_grant *grant)
+{
+    end(grant, true);
+}
+
+void etcd_grant_find(struct etcd_grant *grant, int64_t id)
+{
+    if (begin(grant, id))
+        find(grant, OF_ANY_AGE, end_as_found);
+}
+
+/* ---- granting and renewing ---- */
+
+static void on_renewed(void *state, struct apm2_call *call);
+
+static void renew(struct etcd_grant *grant)
+{
+    struct etcd_request *request = grant->request;
+    const struct apm2_renewal renewal = {.resource = grant->resource,
+                                         .lease_id = grant->lease.grant,
+                                         .ttl_ms = etcd_term_ttl_ms(&grant->term),
+                                         .timeout_ms = etcd_request_left_ms(request),
+                                         .wants_grace = grant->wants_grace};
+    struct apm2_error_detail why;
+    struct apm2_call *call;
+
+    if (apm2_call_renewal(caller_session(request->caller), &renewal, &call, &why))
+        pending_start(&grant->pending, call, on_renewed, grant);
+    else
+        etcd_request_fail_for(request, &why);
+}
+
+static void begin_renewal(struct etcd_grant *grant)
+{
+    grant->term = etcd_term_begin(grant->asked_ms, grant->lease.ttl_s);
+    renew(grant);
+}
+
+/* The receipt shows the resource as it was when the validators answered. If this grant is not there
+ * any more, the next renewal finds that out. */
+static void settle(struct etcd_grant *grant, const struct apm2_call *call)
+{
+    struct apm2_receipt receipt;
+
+    apm2_call_receipt(call, &receipt);
+    bool lacks_grace = grant->is_new && grant->wants_grace; /* only a renewal can ask for it */
+    grant->is_new = false;
+    if (!lacks_grace && receipt.has_lease &&
+        memcmp(receipt.lease.id, grant->lease.grant, APM2_HASH_BYTES) == 0 &&
+        etcd_term_settle(&grant->term, receipt.lease.expires_ms))
+        end(grant, true);
+    else
+        renew(grant);
+}
+
+static void on_renewed(void *state, struct apm2_call *call)
+{
+    struct etcd_grant *grant = state;
+    bool is_lost = etcd_call_failed_with(call, "LEASE_LOST") ||
+                   etcd_call_failed_with(call, "LEASE_NOT_HOLDER");
+    bool lacks_rules = grant->wants_grace && etcd_call_failed_with(call, "UNKNOWN_TYPE");
+
+    if ((is_lost && grant->is_from_cache) || lacks_rules) {
+        cached(grant)->ttl_s = 0;
+        grant->is_from_cache = false;
+        grant->wants_grace = !lacks_rules;
+        find(grant, SINCE_RECOVERY, begin_renewal);
+    } else if (is_lost) {
+        end(grant, false);
+    } else if (etcd_call_failed_with(call, "NO_RIGHT") &&
+               grant->expires_ms >= grant->asked_ms + 1000 * (uint64_t)grant->lease.ttl_s) {
+        end(grant, true); /* a caller that may not renew has no use for grace */
+    } else if (etcd_request_check(grant->request, call)) {
+        settle(grant, call);
+    }
+}
+
+/* A client takes a renewal to mean that it still has all keys of the lease, such as its lock. A
+ * recovery may have undone their puts and kept the lease, so no lease is renewed across one. Its
+ * keys stay until it expires, because an earlier holder may still rely on them. */
+void etcd_grant_renew(struct etcd_grant *grant, int64_t id)
+{
+    if (!begin(grant, id))
+        return;
+    grant->is_from_cache = grant->wants_grace && cached(grant)->ttl_s > 0;
+    if (!grant->is_from_cache) {
+        find(grant, SINCE_RECOVERY, begin_renewal);
+        return;
+    }
+    grant->lease = *cached(grant);
+    begin_renewal(grant);
+}
+
+static void on_issued(void *state, struct apm2_call *call)
+{
+    struct etcd_grant *grant = state;
+    struct apm2_receipt receipt;
+
+    if (etcd_call_failed_with(call, "LEASE_CONFLICT")) {
+        etcd_request_refuse(grant->request, ETCD_LEASE_EXISTS);
+        return;
+    }
+    if (!etcd_request_check(grant->request, call))
+        return;
+    apm2_call_receipt(call, &receipt);
+    if (!receipt.has_lease || etcd_term_ttl_of(receipt.lease.holder) != grant->lease.ttl_s) {
+        end(grant, false);
+        return;
+    }
+    grant->is_new = true;
+    grant->expires_ms = receipt.lease.expires_ms;
+    memcpy(grant->lease.grant, receipt.lease.id, APM2_HASH_BYTES);
+    settle(grant, call);
+}
+
+void etcd_grant_issue(struct etcd_grant *grant, int64_t id, int64_t ttl_s)
+{
+    struct etcd_arena *arena = &grant->request->arena;
+
+    if (ttl_s > ETCD_TTL_TOO_LARGE_S)
+        etcd_arena_fail(arena, ETCD_TTL_TOO_LARGE);
+    else if (ttl_s > ETCD_TTL_MAX_S)
+        (void)etcd_error_explain(&arena->error, ETCD_UNIMPLEMENTED,
+                                 "a TTL can be at most %" PRId64 " seconds",
+                                 (int64_t)ETCD_TTL_MAX_S);
+    while (id == 0) {
+        randombytes_buf(&id, sizeof(id));
+        id &= INT64_MAX;
+    }
+    if (!begin(grant, id))
+        return;
+    grant->lease.ttl_s = ttl_s > ETCD_TTL_MIN_S ? ttl_s : ETCD_TTL_MIN_S;
+    grant->term = etcd_term_begin(grant->asked_ms, grant->lease.ttl_s);
+    submit(grant, "LeaseIssued",
+           json_pack("{s:s, s:I}", "holder", etcd_term_holder(grant->lease.ttl_s).text, "ttl_ms",
+                     (json_int_t)etcd_term_ttl_ms(&grant->term)),
+           on_issued);
+}
+
+/* ---- releasing ---- */
+
+static void on_released(void *state, struct apm2_call *call)
+{
+    struct etcd_grant *grant = state;
+
+    if (etcd_call_failed_with(call, "LEASE_LOST"))
+        end(grant, false);
+    else if (etcd_request_check(grant->request, call))
+        end(grant, true);
+}
+
+static void release(struct etcd_grant *grant)
+{
+    submit(grant, "LeaseReleased", payload_with_id(grant), on_released);
+}
+
+void etcd_grant_release(struct etcd_grant *grant, int64_t id)
+{
+    if (begin(grant, id))
+        find(grant, OF_ANY_AGE, release);
+}

@@ -1,0 +1,52 @@
+#include "services/gateway/etcd/steps/etcd_queue.h"
+
+#include <string.h>
+
+#define OUTAGE_PAUSE_MS 500u
+
+void etcd_queue_release(void *state)
+{
+    struct etcd_queue *queue = state;
+
+    etcd_run_cancel(&queue->run);
+    etcd_feed_stop(&queue->feed);
+    timer_cancel(&queue->pause);
+    etcd_request_release(&queue->request);
+}
+
+static ProtobufCBinaryData with_last(struct etcd_queue *queue, struct span name, uint8_t last)
+{
+    uint8_t *bytes = etcd_arena_new(&queue->request.arena, name.size + 1, 1);
+
+    memcpy(bytes, name.data, name.size);
+    bytes[name.size] = last;
+    return etcd_bytes(bytes, name.size + 1);
+}
+
+void etcd_queue_name(struct etcd_queue *queue, ProtobufCBinaryData name)
+{
+    etcd__range_request__init(&queue->all);
+    queue->all.key = with_last(queue, etcd_span(name), '/');
+    queue->all.range_end = with_last(queue, etcd_span(name), '/' + 1);
+    queue->all.sort_target = ETCD__RANGE_REQUEST__SORT__CREATE;
+    queue->all.sort_order = ETCD__RANGE_REQUEST__ORDER__ASCEND;
+}
+
+void etcd_queue_follow(struct etcd_queue *queue, struct etcd_range range, uint64_t revision,
+                       void (*wake)(void *state))
+{
+    etcd_run_cancel(&queue->run);
+    queue->feed = (struct etcd_feed){
+        .memory = queue->request.memory, .range = range, .wake = wake, .state = queue};
+    etcd_feed_start(&queue->feed, revision);
+}
+
+void etcd_queue_try_again(struct etcd_queue *queue, const struct etcd_error *error,
+                          void (*again)(void *state))
+{
+    etcd_feed_stop(&queue->feed);
+    if (error == NULL || error->kind == ETCD_UNAVAILABLE || error->kind == ETCD_UNDECIDED)
+        timer_start(&queue->pause, queue->request.caller, OUTAGE_PAUSE_MS, again, queue);
+    else
+        etcd_request_fail(&queue->request, error);
+}

@@ -1,0 +1,246 @@
+#include "services/gateway/etcd/steps/etcd_reads.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/platform/os/mem.h"
+
+/* Without a mirror, a request is small while it has few items and each of its lists is short. Large
+ * ones take turns, which bounds the memory that one caller's reads can fill. */
+#define SMALL_ITEMS_MAX 16u
+#define SMALL_LIST_BYTES_MAX (64u * 1024u)
+#define LARGE_REQUESTS_MAX 2u
+#define TURN_PAUSE_MS 5u
+#define ROWS_MIN 200000u
+
+struct etcd_reading {
+    struct pending pending;
+    struct etcd_reads *reads;
+};
+
+static void drop_results(struct etcd_reads *reads)
+{
+    for (size_t i = 0; i < reads->plan->n_reads; i++) {
+        struct etcd_read *read = &reads->plan->reads[i];
+        if (reads->readings != NULL)
+            pending_cancel(&reads->readings[i].pending);
+        free((void *)read->objects);
+        read->objects = NULL;
+        read->is_done = false;
+    }
+    reads->n_bytes = reads->n_awaited = 0;
+}
+
+void etcd_reads_forget(struct etcd_reads *reads)
+{
+    if (reads->plan == NULL)
+        return;
+    drop_results(reads);
+    timer_cancel(&reads->pause);
+    free(reads->readings);
+    reads->readings = NULL;
+    reads->plan->n_reads = 0;
+    reads->request->memory->n_large -= reads->is_large;
+    reads->is_large = false;
+}
+
+/* ---- from the mirror ---- */
+
+size_t etcd_reads_rows_max(const struct etcd_mirror *mirror)
+{
+    return ROWS_MIN + 2 * mirror->follower.store.index.n_keys;
+}
+
+static bool is_full(const struct etcd_read *read)
+{
+    return read->only_counts || (read->limit != 0 && read->n == read->limit);
+}
+
+static void add_object(struct etcd_read *read, const struct apm2_object *object)
+{
+    read->count++;
+    if ((read->n & (read->n + 1)) == 0) /* the room doubles */
+        read->objects =
+            mem_resize((void *)read->objects, (2 * read->n + 1) * sizeof(struct apm2_object *));
+    read->objects[read->n++] = object;
+}
+
+/* The plan refuses a revision that is too old or too new, whatever was found. */
+static void read_store(const struct etcd_store *store, struct etcd_read *read, uint64_t revision)
+{
+    const struct etcd_range *range = read->range;
+    uint64_t at = read->at != 0 ? read->at : revision;
+    const struct apm2_object *object =
+        range->kind == ETCD_RANGE_ONE ? etcd_store_get(store, range->from, at) : NULL;
+
+    read->is_done = true;
+    read->revision = revision;
+    if (object != NULL)
+        add_object(read, object);
+    if (range->kind != ETCD_RANGE_MANY || at < store->floor)
+        return;
+    struct etcd_store_walk walk = etcd_store_walk(store, range->from, range->to, at);
+    while (!is_full(read) && (object = etcd_store_next(&walk)) != NULL)
+        add_object(read, object);
+    if (is_full(read))
+        read->count = etcd_store_count(store, range->from, range->to, at);
+}
+
+enum etcd_verdict etcd_reads_plan(struct etcd_reads *reads, struct etcd_op *request,
+                                  uint64_t revision)
+{
+    const struct etcd_mirror *mirror = &reads->request->memory->mirror;
+    struct etcd_plan *plan = reads->plan;
+    enum etcd_verdict verdict;
+    size_t n_done = 0, n_rows = 0;
+
+    etcd_reads_forget(reads);
+    while ((verdict = etcd_plan_make(plan, request)) == ETCD_PLAN_READ) {
+        for (; n_done < plan->n_reads; n_done++) {
+            if (n_rows > etcd_reads_rows_max(mirror)) {
+                (void)etcd_error_set(&plan->error, ETCD_ANSWER_TOO_LARGE);
+                return ETCD_PLAN_REFUSE;
+            }
+            read_store(&mirror->follower.store, &plan->reads[n_done], revision);
+            n_rows += plan->reads[n_done].count;
+        }
+    }
+    return verdict;
+}
+
+/* ---- from the validators ---- */
+
+static size_t text_size(const char *text)
+{
+    return text != NULL ? strlen(text) + 1 : 0;
+}
+
+static void *stow(char **room, const void *bytes, size_t size)
+{
+    if (bytes == NULL)
+        return NULL;
+    *room += size;
+    return memcpy(*room - size, bytes, size);
+}
+
+/* One allocation, whose size is returned. The library's list ends with its call. */
+static size_t copy_objects(const struct apm2_objects *found, struct etcd_read *read)
+{
+    size_t size = found->n * (sizeof(struct apm2_object *) + sizeof(struct apm2_object));
+
+    for (size_t i = 0; i < found->n; i++)
+        size += text_size(found->list[i]->name) + text_size(found->list[i]->lease) +
+                found->list[i]->value_size;
+    read->objects = mem_new(size + 1, 1);
+    read->n = found->n;
+    struct apm2_object *object = (void *)(read->objects + found->n);
+    char *room = (char *)(object + found->n);
+    for (size_t i = 0; i < found->n; i++, object++) {
+        *object = *found->list[i];
+        object->name = stow(&room, object->name, text_size(object->name));
+        object->lease = stow(&room, object->lease, text_size(object->lease));
+        object->value = stow(&room, object->value, object->value_size);
+        object->value_size = object->value != NULL ? object->value_size : 0;
+        object->type = object->state = NULL;
+        read->objects[i] = object;
+    }
+    return size;
+}
+
+static void become_large(void *state)
+{
+    struct etcd_reads *reads = state;
+    struct etcd_request *request = reads->request;
+
+    drop_results(reads);
+    reads->is_large = request->memory->n_large < LARGE_REQUESTS_MAX;
+    request->memory->n_large += reads->is_large;
+    if (reads->is_large)
+        etcd_reads_fetch(reads);
+    else if (!etcd_request_stay_in_line(request))
+        exchange_refuse(request->exchange, REFUSAL_UNAVAILABLE,
+                        "too few validators answer the requests before this one");
+    else
+        timer_start(&reads->pause, request->caller, TURN_PAUSE_MS, become_large, reads);
+}
+
+static void on_read(void *state, struct apm2_call *call)
+{
+    static const struct apm2_objects none = {0};
+    struct etcd_reading *reading = state;
+    struct etcd_reads *reads = reading->reads;
+    struct etcd_read *read = &reads->plan->reads[reading - reads->readings];
+    struct etcd_error error = {.kind = ETCD_ANSWER_TOO_LARGE};
+    struct apm2_error_detail why;
+
+    reads->n_awaited--;
+    if (!apm2_call_result(call, &why)) {
+        bool is_too_large = strcmp(why.error, "TOO_LARGE") == 0;
+        if (!is_too_large)
+            (void)etcd_error_explain(&error, etcd_error_of_name(why.error), "%s (%s)", why.text,
+                                     why.error);
+        if (is_too_large && !reads->is_large)
+            become_large(reads);
+        else
+            reads->done(reads->state, &error);
+        return;
+    }
+    const struct apm2_objects *found = apm2_call_objects(call);
+    read->is_done = true;
+    read->revision = found->revision;
+    if (read->range->kind == ETCD_RANGE_EMPTY)
+        found = &none;
+    read->count = found->count;
+    reads->n_bytes += copy_objects(found, read);
+    if (reads->n_bytes > EXCHANGE_ANSWER_BYTES_MAX)
+        reads->done(reads->state, &error);
+    else if (reads->n_awaited == 0)
+        etcd_reads_fetch(reads);
+}
+
+static void start_read(struct etcd_reads *reads, const struct etcd_read *read,
+                       struct etcd_reading *reading)
+{
+    const struct etcd_range *range = read->range;
+    struct apm2_selection selection = {.bytes_max = reads->is_large ? 0 : SMALL_LIST_BYTES_MAX,
+                                       .limit = read->limit,
+                                       .omits_values = read->omits_values,
+                                       .only_counts = read->only_counts};
+
+    if (range->kind == ETCD_RANGE_MANY) {
+        selection.from = range->from;
+        selection.to = strcmp(range->to, ETCD_NAMES_END) != 0 ? range->to : NULL;
+    } else {
+        selection.name = range->kind == ETCD_RANGE_ONE ? range->from : ETCD_NO_NAME;
+    }
+    reading->reads = reads;
+    reads->n_awaited++;
+    etcd_request_list(reads->request, selection,
+                      (struct etcd_sequel){&reading->pending, on_read, reading});
+}
+
+/* Reads that start together are likely to be answered at one revision. Lists that may be long go
+ * one after the other, to bound the memory. */
+void etcd_reads_fetch(struct etcd_reads *reads)
+{
+    const struct etcd_plan *plan = reads->plan;
+    bool has_long_list = false;
+
+    if (!reads->is_large && plan->reads_max > SMALL_ITEMS_MAX + 1) {
+        become_large(reads);
+        return;
+    }
+    if (reads->readings == NULL)
+        reads->readings = mem_new(plan->reads_max, sizeof(*reads->readings));
+    for (size_t i = 0; i < plan->n_reads; i++) {
+        const struct etcd_read *read = &plan->reads[i];
+        bool is_long = reads->is_large && read->range->kind == ETCD_RANGE_MANY &&
+                       (read->limit == 0 || read->limit > SMALL_WRITES_MAX);
+        if (!read->is_used || read->is_done || (is_long && has_long_list))
+            continue;
+        has_long_list |= is_long;
+        start_read(reads, read, &reads->readings[i]);
+    }
+    if (reads->n_awaited == 0)
+        reads->done(reads->state, NULL);
+}

@@ -1,0 +1,575 @@
+#include "services/gateway/etcd/steps/etcd_run.h"
+
+#include <sodium.h>
+#include <string.h>
+
+#include "common/platform/os/clock.h"
+#include "common/pure/governance/rules.h"
+#include "services/gateway/etcd/plan/etcd_choice.h"
+#include "services/gateway/etcd/plan/etcd_edits.h"
+#include "services/gateway/etcd/plan/etcd_response.h"
+#include "services/gateway/etcd/plan/etcd_rights.h"
+
+#define LOAD_PAUSE_MS 25u
+#define PAUSE_MAX_MS 100u
+
+static void decide(void *state);
+
+static struct etcd_mirror *mirror_of(const struct etcd_run *run)
+{
+    return &run->request->memory->mirror;
+}
+
+static void end_large_write(struct etcd_run *run)
+{
+    struct etcd_large_writes *writes = &run->request->memory->large_writes;
+
+    etcd_large_writes_leave(writes, &run->large_write);
+    for (struct etcd_large_write *next;
+         (next = etcd_large_writes_next(writes, clock_mono_ms())) != NULL;) {
+        struct etcd_run *other = OWNER_OF(next, struct etcd_run, large_write);
+        timer_start(&other->pause, other->request->caller, 0, decide, other);
+    }
+}
+
+static bool has_mirror(const struct etcd_run *run)
+{
+    const struct etcd_mirror *mirror = mirror_of(run);
+
+    return mirror->is_ready && !mirror->is_outgrown && mirror->bytes_max > 0;
+}
+
+void etcd_run_cancel(struct etcd_run *run)
+{
+    if (run->request == NULL)
+        return;
+    etcd_reads_forget(&run->reads);
+    etcd_wait_cancel(&run->wait);
+    pending_cancel(&run->write);
+    list_remove(&run->pin.link);
+    timer_cancel(&run->pause);
+    end_large_write(run);
+    exchange_refund(run->request->exchange, run->n_charged);
+    etcd_arena_release(&run->arena);
+    memset(run, 0, sizeof(*run));
+}
+
+/* ---- the end ---- */
+
+/* A limit that holds only without a mirror is no reason to refuse while one is on its way. */
+static bool may_mirror_help(const struct etcd_run *run, const struct etcd_error *error)
+{
+    return (error->kind == ETCD_UNIMPLEMENTED || error->kind == ETCD_ANSWER_TOO_LARGE) &&
+           run->is_fetching && run->written == 0 &&
+           (has_mirror(run) || etcd_mirror_is_loading(mirror_of(run)));
+}
+
+static void fail(struct etcd_run *run, const struct etcd_error *error)
+{
+    struct etcd_error told = *error;
+
+    if (run->written != 0)
+        (void)etcd_error_explain(&told, ETCD_UNDECIDED,
+                                 "it took effect, but its answer cannot be given: %.300s",
+                                 etcd_error_text(error).text);
+    etcd_reads_forget(&run->reads);
+    end_large_write(run);
+    list_remove(&run->pin.link);
+    run->needs_mirror = may_mirror_help(run, error);
+    if (run->needs_mirror)
+        timer_start(&run->pause, run->request->caller, 0, decide, run);
+    else
+        run->done(run->request, &(struct etcd_result){.error = &told});
+}
+
+static void fail_in_line(void *run)
+{
+    static const struct etcd_error crowded = {
+        ETCD_UNAVAILABLE, "too few validators answer the requests before this one"};
+
+    fail(run, &crowded);
+}
+
+static void wait_for_turn(struct etcd_run *run, uint64_t pause_ms, void (*again)(void *state))
+{
+    end_large_write(run);
+    etcd_reads_forget(&run->reads);
+    if (!etcd_request_stay_in_line(run->request))
+        fail_in_line(run);
+    else
+        timer_start(&run->pause, run->request->caller, pause_ms, again, run);
+}
+
+/* About what the answer's keys and values take, at most. */
+static size_t measure(const struct etcd_op *op)
+{
+    const struct etcd_branch *branch =
+        op->taken.has_succeeded ? &op->txn.success : &op->txn.failure;
+    const struct etcd_read *read = op->taken.read;
+    size_t size = 0, largest = 0;
+
+    for (size_t i = 0; i < branch->n; i++)
+        size += measure(&branch->ops[i]);
+    if (read == NULL || op->get.is_count_only || (op->kind != ETCD_OP_GET && !op->wants_previous))
+        return size;
+    for (size_t i = 0; i < read->n; i++) {
+        size_t each = strlen(read->objects[i]->name) +
+                      (op->get.is_keys_only ? 0 : read->objects[i]->value_size);
+        size += each;
+        largest = each > largest ? each : largest;
+    }
+    return op->get.limit > 0 && (uint64_t)op->get.limit < size / (largest + 1)
+               ? largest * (size_t)op->get.limit
+               : size;
+}
+
+/* False: it has failed, or will try again. A request must not take effect and then be refused, so
+ * this is also asked before the write. */
+static bool has_room_for_answer(struct etcd_run *run)
+{
+    size_t size = measure(run->op);
+
+    if (size > etcd_request_answer_max(run->request))
+        fail(run, &(struct etcd_error){.kind = ETCD_ANSWER_TOO_LARGE});
+    else if (size > EXCHANGE_BULK_BYTES && !exchange_has_bulk_room(run->request->exchange) &&
+             (run->written == 0 || run->plan.has_mirror))
+        wait_for_turn(run, EXCHANGE_BULK_PAUSE_MS, decide);
+    else
+        return true;
+    return false;
+}
+
+static void count_operations(struct metrics *metrics, const struct etcd_op *op)
+{
+    static const enum metric counters[] = {[ETCD_OP_GET] = METRIC_etcd_ranges,
+                                           [ETCD_OP_PUT] = METRIC_etcd_puts,
+                                           [ETCD_OP_DELETE] = METRIC_etcd_deletes,
+                                           [ETCD_OP_TXN] = METRIC_etcd_txns};
+    const struct etcd_branch *branch =
+        op->taken.has_succeeded ? &op->txn.success : &op->txn.failure;
+
+    metric_add(metrics, counters[op->kind], LABEL_none, 1);
+    for (size_t i = 0; i < branch->n; i++)
+        count_operations(metrics, &branch->ops[i]);
+}
+
+static void answer(struct etcd_run *run, uint64_t revision)
+{
+    struct etcd_arena arena = {.blocks = NULL};
+    struct etcd_response response = {&arena, &run->plan, revision,
+                                     etcd_reads_rows_max(mirror_of(run))};
+
+    end_large_write(run);
+    if (run->plan.error.kind != ETCD_OK) {
+        fail(run, &run->plan.error);
+        return;
+    }
+    if (!has_room_for_answer(run))
+        return;
+    list_remove(&run->pin.link);
+    count_operations(caller_env(run->request->caller)->metrics, run->op);
+    const struct etcd_result result = {NULL, etcd_response_make(&response, run->op), revision};
+    if (etcd_arena_is_good(&arena))
+        run->done(run->request, &result);
+    else
+        fail(run, &arena.error);
+    etcd_arena_release(&arena);
+}
+
+/* ---- waiting for the mirror ---- */
+
+static void on_awaited(void *run, const struct etcd_error *error)
+{
+    if (error != NULL)
+        fail(run, error);
+    else
+        decide(run);
+}
+
+static void await(struct etcd_run *run, uint64_t revision)
+{
+    run->wait.done = on_awaited;
+    etcd_mirror_await(mirror_of(run), &run->wait, revision, etcd_request_wait_ms(run->request));
+}
+
+static void on_synced(void *state, const struct etcd_error *error)
+{
+    struct etcd_run *run = state;
+    const bool may_be_stale = error != NULL && error->kind == ETCD_NO_LEADER &&
+                              !etcd_demands_leader(run->request->exchange);
+
+    if (error == NULL)
+        run->synced = run->wait.revision + 1;
+    on_awaited(run, may_be_stale ? NULL : error);
+}
+
+static bool is_synced(const struct etcd_run *run)
+{
+    return run->synced != 0 && mirror_of(run)->follower.revision >= run->synced - 1;
+}
+
+static void refresh(void *state)
+{
+    struct etcd_run *run = state;
+
+    etcd_reads_forget(&run->reads);
+    run->wait.done = on_synced;
+    run->wait.needs_leader =
+        etcd_op_is_serializable(run->op) || etcd_demands_leader(run->request->exchange);
+    if (has_mirror(run))
+        etcd_mirror_sync(mirror_of(run), &run->wait, etcd_request_wait_ms(run->request));
+    else
+        decide(run);
+}
+
+static void await_load(struct etcd_run *run)
+{
+    static const struct etcd_error loading = {
+        ETCD_UNAVAILABLE, "the gateway is still loading this caller's keys or their history; try "
+                          "again, or use a gateway whose /readyz succeeds"};
+
+    end_large_write(run);
+    etcd_reads_forget(&run->reads);
+    if (etcd_request_is_late(run->request))
+        fail(run, &loading);
+    else
+        timer_start(&run->pause, run->request->caller, LOAD_PAUSE_MS, decide, run);
+}
+
+/* The pause is random, so that requests for one key do not collide again. */
+static void retry(struct etcd_run *run)
+{
+    uint32_t longest_ms = run->n_retries < 8 ? 1u << run->n_retries : PAUSE_MAX_MS;
+    struct etcd_error error;
+
+    list_remove(&run->pin.link);
+    run->n_retries++;
+    if (etcd_request_left_ms(run->request) > PAUSE_MAX_MS) {
+        timer_start(&run->pause, run->request->caller, randombytes_uniform(longest_ms), refresh,
+                    run);
+        return;
+    }
+    (void)etcd_error_explain(&error, ETCD_UNAVAILABLE,
+                             "others changed what this request had read, %u times in a row; it has "
+                             "changed nothing, so send it again",
+                             run->n_retries);
+    fail(run, &error);
+}
+
+/* ---- writing ---- */
+
+/* Some rejections only show that the attempt has guessed wrong. Each of those is tried once. */
+static bool learn_from(struct etcd_run *run, const char *error)
+{
+    bool *lesson = NULL;
+
+    if (strcmp(error, "OBJECT_RANGE_EXCEEDED") == 0)
+        lesson = &run->has_outgrown;
+    else if (strcmp(error, "OBJECT_WRITES_CLASH") == 0 || strcmp(error, "OBJECT_TYPED") == 0)
+        lesson = &run->has_clashed;
+    else if (strcmp(error, "UNKNOWN_TYPE") == 0)
+        lesson = &run->plan.is_small;
+    else if (strcmp(error, "NO_RIGHT") == 0 && run->op->kind != ETCD_OP_PUT)
+        lesson = &run->is_write_denied;
+    if (lesson == NULL || *lesson)
+        return strcmp(error, "REVISION_MISMATCH") == 0;
+    *lesson = true;
+    return true;
+}
+
+/* The alarm for a full store ends with a delete, or when a write as large as the refused one fits.
+ */
+static void note_room(const struct etcd_run *run)
+{
+    struct etcd_memory *memory = run->request->memory;
+    bool has_room = run->n_write_bytes >= memory->n_refused_bytes;
+
+    for (uint32_t i = 0; i < run->plan.n_changes; i++)
+        has_room |= run->plan.changes[i].is_delete;
+    if (has_room)
+        memory->n_refused_bytes = 0;
+}
+
+static void on_write(void *state, struct apm2_call *call)
+{
+    struct etcd_run *run = state;
+    struct etcd_error error = {.kind = ETCD_LEASE_NOT_FOUND};
+    struct apm2_error_detail why;
+
+    end_large_write(run);
+    if (apm2_call_result(call, &why)) {
+        note_room(run);
+        run->request->has_written = run->plan.n_changes > 0;
+        run->written = run->request->has_written ? apm2_call_revision(call) : 0;
+        if (run->plan.has_mirror)
+            await(run, run->written - 1);
+        else
+            answer(run, apm2_call_revision(call));
+    } else if (learn_from(run, why.error)) {
+        retry(run);
+    } else {
+        if (strcmp(why.error, "LEASE_LOST") != 0)
+            (void)etcd_error_explain(&error, etcd_error_of_name(why.error), "%s (%s)", why.text,
+                                     why.error);
+        if (error.kind == ETCD_NO_SPACE && strcmp(why.error, "OBJECT_LEASE_FULL") != 0)
+            run->request->memory->n_refused_bytes = run->n_write_bytes;
+        fail(run, &error);
+    }
+}
+
+static size_t bytes_of(const struct object_edits *edits)
+{
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < edits->n; i++)
+        size += edits->list[i].name.size + edits->list[i].value.size;
+    return size;
+}
+
+/* 0: they are not large. */
+static size_t large_bytes_of(const struct object_edits *edits)
+{
+    const size_t size = bytes_of(edits);
+
+    return size > EVENT_BYTES_MAX ? size : 0;
+}
+
+/* Why the rules in force do not take the edits. NULL: they do. */
+static const char *find_excess(const struct etcd_run *run, const struct object_edits *edits)
+{
+    if (!run->plan.is_small)
+        return NULL;
+    return large_bytes_of(edits) > 0 ? "one event has at most 64 KiB"
+                                     : object_edits_flaw(edits, SMALL_EDITS_MAX);
+}
+
+static void stay_in_line(void *state)
+{
+    struct etcd_run *run = state;
+
+    if (etcd_request_stay_in_line(run->request))
+        timer_start(&run->pause, run->request->caller, PAUSE_MAX_MS, stay_in_line, run);
+    else
+        fail_in_line(run);
+}
+
+/* False: end_large_write of another run will have it decide again. */
+static bool has_turn(struct etcd_run *run, const struct object_edits *edits)
+{
+    struct etcd_request *request = run->request;
+    const size_t size = large_bytes_of(edits);
+
+    if (size == 0 || etcd_large_writes_enter(&request->memory->large_writes, &run->large_write,
+                                             size, clock_mono_ms()))
+        return true;
+    etcd_reads_forget(&run->reads);
+    timer_start(&run->pause, request->caller, PAUSE_MAX_MS, stay_in_line, run);
+    return false;
+}
+
+static void start_write(struct etcd_run *run, const struct object_edits *edits)
+{
+    const char *excess = find_excess(run, edits);
+    struct etcd_error error;
+
+    if (excess != NULL) {
+        (void)etcd_error_explain(&error, ETCD_UNIMPLEMENTED,
+                                 "%s, until the cluster has version 4 of the rules", excess);
+        fail(run, &error);
+    } else if (has_turn(run, edits) && has_room_for_answer(run)) {
+        run->n_write_bytes = bytes_of(edits);
+        etcd_request_change(run->request, edits, (struct etcd_sequel){&run->write, on_write, run});
+        run->plan.has_mirror &= run->plan.n_reads > 0; /* a blind put needs none for its answer */
+        if (run->plan.has_mirror) {
+            etcd_reads_forget(&run->reads);
+            etcd_mirror_pin(mirror_of(run), &run->pin);
+        }
+    }
+}
+
+static void write_plan(struct etcd_run *run)
+{
+    UNCLEARED struct object_edits edits;
+
+    etcd_edits_of_plan(&run->plan, &edits);
+    start_write(run, &edits);
+}
+
+/* ---- without a mirror ---- */
+
+static void on_fetched(void *state, const struct etcd_error *error)
+{
+    struct etcd_run *run = state;
+
+    if (error != NULL) {
+        fail(run, error);
+        return;
+    }
+    switch (etcd_plan_make(&run->plan, run->op)) {
+    case ETCD_PLAN_READ:
+        etcd_reads_fetch(&run->reads);
+        break;
+    case ETCD_PLAN_ANSWER:
+    case ETCD_PLAN_REFUSE:
+        answer(run, run->plan.revision);
+        break;
+    case ETCD_PLAN_TORN: /* if reading again has not helped, a write without changes confirms the
+                            reads */
+        if (run->n_retries > 0 && !run->is_write_denied && etcd_plan_can_expect(&run->plan))
+            write_plan(run);
+        else
+            retry(run);
+        break;
+    case ETCD_PLAN_WRITE:
+        write_plan(run);
+        break;
+    }
+}
+
+/* ---- with the mirror ---- */
+
+static enum etcd_verdict plan_now(struct etcd_run *run, bool is_for_validators)
+{
+    run->plan.is_for_validators = is_for_validators;
+    return etcd_reads_plan(&run->reads, run->op, mirror_of(run)->follower.revision);
+}
+
+static void try_whole(struct etcd_run *run, struct etcd_facts *facts,
+                      struct object_edits *ret_edits)
+{
+    const struct etcd_mirror *mirror = mirror_of(run);
+    const struct etcd_store *store = &mirror->follower.store;
+    const struct etcd_guess guess = {store, mirror->follower.revision, run->has_outgrown};
+    uint64_t compacted = run->op->kind != ETCD_OP_PUT ? etcd_mirror_compaction(mirror).revision : 0;
+
+    run->plan.oldest_revision = compacted > store->floor ? compacted : store->floor;
+    if (plan_now(run, true) == ETCD_PLAN_WRITE) {
+        const bool fits = !run->has_clashed &&
+                          etcd_edits_of_request(&run->parser, run->op, &guess, ret_edits) &&
+                          find_excess(run, ret_edits) == NULL;
+        facts->whole = fits ? ETCD_TRIAL_WRITES : ETCD_TRIAL_UNFIT;
+        facts->reorders = etcd_edits_reorder(&run->plan);
+        return;
+    }
+    const bool exceeds = run->op->kind == ETCD_OP_TXN && run->plan.error.kind == ETCD_UNIMPLEMENTED;
+    facts->whole = exceeds ? ETCD_TRIAL_UNFIT : ETCD_TRIAL_ANSWERS;
+    facts->needs_more = run->plan.error.kind == ETCD_COMPACTED && compacted < store->floor;
+}
+
+static void answer_written(struct etcd_run *run)
+{
+    static const struct etcd_error lost = {
+        ETCD_UNAVAILABLE,
+        "the gateway's mirror has lost that revision; raise gateway_mirror_memory"};
+    const struct etcd_mirror *mirror = mirror_of(run);
+
+    if (!mirror->is_ready || mirror->follower.store.floor >= run->written) {
+        fail(run, &lost);
+        return;
+    }
+    run->plan.oldest_revision = mirror->follower.store.floor;
+    (void)etcd_reads_plan(&run->reads, run->op, run->written - 1);
+    answer(run, run->written);
+}
+
+/* ---- the next step ---- */
+
+static struct etcd_facts facts_of(const struct etcd_run *run)
+{
+    return (struct etcd_facts){
+        .has_mirror = has_mirror(run),
+        .is_loading = etcd_mirror_is_loading(mirror_of(run)),
+        .needs_more = run->needs_mirror && !has_mirror(run),
+        .is_synced = is_synced(run),
+        .may_be_stale =
+            etcd_op_is_serializable(run->op) && etcd_mirror_lacks_leader(mirror_of(run)),
+        .reads_first = run->op->kind == ETCD_OP_GET || run->parser.names_revision,
+        .is_first_attempt = run->n_retries == 0,
+    };
+}
+
+/* True: it was a trial, which has added to the facts. */
+static bool take_step(struct etcd_run *run, struct etcd_facts *facts, struct object_edits *whole)
+{
+    switch (etcd_choose(facts)) {
+    case ETCD_STEP_TRY_WHOLE:
+        try_whole(run, facts, whole);
+        return true;
+    case ETCD_STEP_TRY_ON_MIRROR:
+        facts->on_mirror =
+            plan_now(run, false) == ETCD_PLAN_WRITE ? ETCD_TRIAL_WRITES : ETCD_TRIAL_ANSWERS;
+        return true;
+    case ETCD_STEP_SYNC:
+        refresh(run);
+        break;
+    case ETCD_STEP_AWAIT_LOAD:
+        await_load(run);
+        break;
+    case ETCD_STEP_FETCH:
+        on_fetched(run, NULL);
+        break;
+    case ETCD_STEP_WRITE_WHOLE:
+        if (!run->plan.is_for_validators)
+            (void)plan_now(run, true);
+        start_write(run, whole);
+        break;
+    case ETCD_STEP_WRITE_ON_MIRROR:
+        write_plan(run);
+        break;
+    case ETCD_STEP_ANSWER:
+        answer(run, mirror_of(run)->follower.revision);
+        break;
+    }
+    return false;
+}
+
+static void decide(void *state)
+{
+    struct etcd_run *run = state;
+    UNCLEARED struct object_edits whole;
+
+    if (run->written != 0) {
+        answer_written(run);
+        return;
+    }
+    struct etcd_facts facts = facts_of(run);
+    whole.n = 0;
+    run->is_fetching = !facts.has_mirror;
+    run->plan.has_mirror = facts.has_mirror;
+    run->plan.is_for_validators = false;
+    run->plan.oldest_revision = 0;
+    while (take_step(run, &facts, &whole))
+        continue;
+}
+
+void etcd_run_start(struct etcd_run *run, struct etcd_request *request, const void *message,
+                    etcd_run_fn *done)
+{
+    struct etcd_plan *plan = &run->plan;
+
+    etcd_run_cancel(run);
+    run->request = request;
+    run->done = done;
+    run->parser = (struct etcd_parser){.arena = &run->arena, .prefix = request->parser.prefix};
+    run->reads =
+        (struct etcd_reads){.request = request, .plan = plan, .done = on_fetched, .state = run};
+    run->wait.state = run;
+    run->op = etcd_parse(&run->parser, message);
+    if (run->op == NULL) {
+        fail(run, &run->arena.error);
+        return;
+    }
+    if (!etcd_rights_allow(caller_key_rights(request->caller), run->parser.prefix, run->op)) {
+        fail(run,
+             &(struct etcd_error){ETCD_DENIED,
+                                  "a key is outside the caller's rights; see `apm2 gateway list`"});
+        return;
+    }
+    plan->prefix = run->parser.prefix;
+    plan->is_small = exchange_rules(request->exchange) < RULES_TRANSACTIONS;
+    plan->reads_max = run->parser.n_items + 1;
+    plan->reads = etcd_arena_new(&run->arena, plan->reads_max, sizeof(*plan->reads));
+    run->n_charged = run->arena.n_bytes;
+    exchange_charge(request->exchange, run->n_charged);
+    decide(run);
+}

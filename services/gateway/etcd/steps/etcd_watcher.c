@@ -1,0 +1,141 @@
+#include "services/gateway/etcd/steps/etcd_watcher.h"
+
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
+
+/* One watcher sends so many messages, and then lets others have their turn. */
+#define TURN_MESSAGES 64u
+
+struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__WatchCreate *asked)
+{
+    struct etcd_watcher *watcher = mem_new(1, sizeof(*watcher));
+    struct etcd_parser parser = {.arena = &watcher->arena, .prefix = request->parser.prefix};
+    watcher->request = request;
+    watcher->id = asked->watch_id;
+    watcher->wants_progress = asked->progress_notify;
+    watcher->takes_fragments = asked->fragment && exchange_is_grpc(request->exchange);
+    for (size_t i = 0; i < asked->n_filters; i++) {
+        watcher->drops_puts |= asked->filters[i] == ETCD__WATCH_CREATE__FILTER__NOPUT;
+        watcher->drops_deletes |= asked->filters[i] == ETCD__WATCH_CREATE__FILTER__NODELETE;
+    }
+    watcher->feed =
+        (struct etcd_feed){.memory = request->memory,
+                           .range = etcd_parse_range(
+                               &parser, asked->key.len > 0 ? etcd_span(asked->key) : span_of("", 1),
+                               etcd_span(asked->range_end)),
+                           .wants_previous = asked->prev_kv,
+                           .state = watcher};
+    return watcher;
+}
+
+void etcd_watcher_free(struct etcd_watcher *watcher)
+{
+    if (watcher == NULL)
+        return;
+    etcd_feed_stop(&watcher->feed);
+    etcd_arena_release(&watcher->arena);
+    list_remove(&watcher->link);
+    list_remove(&watcher->in_blocked);
+    free(watcher);
+}
+
+struct event {
+    Etcd__Event message;
+    Etcd__KeyValue kv, previous;
+};
+
+static void describe(const struct etcd_watcher *watcher, struct etcd_arena *arena,
+                     const struct etcd_version *change, struct event *event)
+{
+    const char *prefix = watcher->request->parser.prefix;
+
+    etcd__event__init(&event->message);
+    event->message.type = change->is_delete ? ETCD__EVENT__TYPE__DELETE : ETCD__EVENT__TYPE__PUT;
+    event->kv = etcd_message_kv(arena, prefix, &change->object);
+    event->message.kv = &event->kv;
+    if (!watcher->feed.wants_previous || change->older == NULL || change->older->is_delete)
+        return;
+    event->previous = etcd_message_kv(arena, prefix, &change->older->object);
+    event->message.prev_kv = &event->previous;
+}
+
+/* The changes of one revision are one message, so that a client never resumes between them. A
+ * client that takes fragments joins them itself. False: they are too large for JSON. */
+static bool send_batch(struct etcd_watcher *watcher, const struct etcd_batch *batch)
+{
+    Etcd__WatchResponse response = ETCD__WATCH_RESPONSE__INIT;
+    struct etcd_arena arena = {.blocks = NULL};
+    struct event *events = etcd_arena_new(&arena, batch->n, sizeof(*events));
+    size_t size = 0;
+
+    response.watch_id = watcher->id;
+    response.events = etcd_arena_new(&arena, batch->n, sizeof(Etcd__Event *));
+    response.fragment = true;
+    for (size_t i = 0; i < batch->n; i++) {
+        const struct etcd_version *change = batch->changes[i];
+        if ((change->is_delete ? watcher->drops_deletes : watcher->drops_puts) ||
+            !etcd_range_has(&watcher->feed.range, change->object.name))
+            continue;
+        describe(watcher, &arena, change, &events[i]);
+        size_t more =
+            watcher->takes_fragments ? etcd__event__get_packed_size(&events[i].message) : 0;
+        if (size > 0 && size + more > ETCD_REQUEST_BYTES_MAX) {
+            etcd_request_send(watcher->request, &response, watcher->feed.revision);
+            response.n_events = size = 0;
+        }
+        size += more;
+        response.events[response.n_events++] = &events[i].message;
+    }
+    response.fragment = false;
+    const bool fits = response.n_events == 0 ||
+                      etcd_request_try_send(watcher->request, &response, watcher->feed.revision);
+    if (response.n_events > 0 && fits) {
+        watcher->has_sent = true;
+        watcher->sent_up_to = batch->whole_at;
+    }
+    etcd_arena_release(&arena);
+    return fits;
+}
+
+/* Roughly, and only up to the size from which a message is large. */
+static size_t measure(const struct etcd_watcher *watcher, const struct etcd_batch *batch)
+{
+    size_t size = 0;
+
+    for (size_t i = 0; i < batch->n && size <= EXCHANGE_BULK_BYTES; i++) {
+        const struct etcd_version *change = batch->changes[i];
+        if (etcd_range_has(&watcher->feed.range, change->object.name))
+            size += change->n_bytes + (watcher->feed.wants_previous && change->older != NULL
+                                           ? change->older->n_bytes
+                                           : 0);
+    }
+    return size;
+}
+
+enum etcd_feed_news etcd_watcher_send(struct etcd_watcher *watcher, struct etcd_batch *ret_batch)
+{
+    const struct exchange *exchange = watcher->request->exchange;
+
+    for (uint32_t n = 0; n < TURN_MESSAGES; n++) {
+        if (!exchange_has_room(exchange))
+            return ETCD_FEED_CHANGES;
+        watcher->feed.lacks_bulk_room = !exchange_has_bulk_room(exchange);
+        enum etcd_feed_news news = etcd_feed_next(&watcher->feed, ret_batch);
+        if (news != ETCD_FEED_CHANGES)
+            return news;
+        if (!exchange_can_afford(exchange, measure(watcher, ret_batch))) {
+            watcher->feed.revision--; /* it comes again */
+            etcd_feed_wake_in(&watcher->feed, EXCHANGE_BULK_PAUSE_MS);
+            return news;
+        }
+        if (!send_batch(watcher, ret_batch)) { /* the client lists again, and watches from there */
+            ret_batch->oldest_revision = watcher->feed.revision + 1;
+            watcher->feed.revision--;
+            return ETCD_FEED_COMPACTED;
+        }
+        etcd_feed_forget(&watcher->feed);
+    }
+    etcd_feed_wake_in(&watcher->feed, 0);
+    return ETCD_FEED_CHANGES;
+}
