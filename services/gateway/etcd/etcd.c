@@ -9,7 +9,9 @@
 
 static void open_caller(struct caller *caller, void *mirrors)
 {
-    etcd_mirrors_add(mirrors, &etcd_memory_of(caller)->mirror, caller);
+    struct etcd_memory *memory = caller_state(caller, &etcd_api);
+
+    etcd_mirrors_add(mirrors, &memory->mirror, caller);
 }
 
 static void close_caller(struct caller *caller, void *state)

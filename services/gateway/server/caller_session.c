@@ -10,6 +10,7 @@
 #include "common/platform/os/thread.h"
 #include "common/pure/base/must.h"
 #include "services/gateway/server/answer.h"
+#include "services/gateway/server/exchange.h"
 #include "services/gateway/server/exchange_life.h"
 #include "services/libapm2/apm2_command.h"
 
@@ -87,6 +88,11 @@ void *caller_state(struct caller *caller, const struct api *api)
     if (caller->states[i] == NULL)
         caller->states[i] = mem_new(1, api->caller_state_size + 1);
     return caller->states[i];
+}
+
+void *exchange_caller_state(const struct exchange *exchange)
+{
+    return exchange->caller != NULL ? caller_state(exchange->caller, exchange->api) : NULL;
 }
 
 /* A list or a write needs a quorum, which the probe can miss if it lasts only for a moment. */

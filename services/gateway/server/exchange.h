@@ -27,6 +27,8 @@ struct exchange;
 
 /* NULL only for ROUTE_OPEN, and in an API's `refuse`. */
 struct caller *exchange_caller(const struct exchange *exchange);
+/* The caller_state of the API that serves this exchange. NULL: it has no caller. */
+void *exchange_caller_state(const struct exchange *exchange);
 /* The claim `sub` of its OIDC token. NULL: it showed other credentials. */
 const char *exchange_subject(const struct exchange *exchange);
 /* NULL only in an API's `refuse`. */

@@ -27,9 +27,9 @@ static bool is_excluded(const struct exchange *exchange, const char *check)
 
 void etcd_health(struct exchange *exchange)
 {
-    struct caller *caller = exchange_caller(exchange);
-    const bool has_alarm = caller != NULL && etcd_memory_has_alarm(etcd_memory_of(caller)) &&
-                           !is_excluded(exchange, "NOSPACE");
+    const struct etcd_memory *memory = exchange_caller_state(exchange);
+    const bool has_alarm =
+        memory != NULL && etcd_memory_has_alarm(memory) && !is_excluded(exchange, "NOSPACE");
     const bool is_healthy =
         exchange_is_ready(exchange) || strcmp(parameter(exchange, "serializable"), "true") == 0;
 

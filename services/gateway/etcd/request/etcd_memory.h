@@ -1,12 +1,12 @@
 /*
  * etcd_memory - what the etcd API remembers of one caller between requests.
  *
- * All of it may be lost or out of date, so another gateway can take over at any time.
+ * A handler gets it from exchange_caller_state. All of it may be lost or out of date, so another
+ * gateway can take over at any time.
  */
 #ifndef APM2_GATEWAY_ETCD_MEMORY_H
 #define APM2_GATEWAY_ETCD_MEMORY_H
 
-#include "services/gateway/etcd/etcd.h"
 #include "services/gateway/etcd/plan/etcd_large_writes.h"
 #include "services/gateway/etcd/mirror/etcd_mirror.h"
 #include "services/gateway/etcd/hub/etcd_replay.h"
@@ -40,11 +40,6 @@ struct etcd_memory {
     struct etcd_lease *leases; /* see etcd_grant.c */
     struct list withdrawals;   /* of waiters for a lock that have hung up */
 };
-
-static inline struct etcd_memory *etcd_memory_of(struct caller *caller)
-{
-    return caller_state(caller, &etcd_api);
-}
 
 /* For tsearch, on structs that begin with an ID that a client has chosen. */
 static inline int etcd_id_order(const void *a, const void *b)

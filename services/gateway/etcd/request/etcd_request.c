@@ -44,7 +44,7 @@ void etcd_request_begin(struct etcd_request *request, struct exchange *exchange)
     *request = (struct etcd_request){
         .exchange = exchange,
         .caller = caller,
-        .memory = caller != NULL ? etcd_memory_of(caller) : NULL,
+        .memory = exchange_caller_state(exchange),
         .parser = {.arena = &request->arena, .prefix = prefix},
         .header = ETCD__RESPONSE_HEADER__INIT,
         .deadline_ms = exchange_arrived_ms(exchange) + exchange_timeout_ms(exchange),
@@ -126,9 +126,9 @@ bool etcd_demands_leader(const struct exchange *exchange)
 
 bool etcd_lacks_leader(const struct exchange *exchange)
 {
-    struct caller *caller = exchange_caller(exchange);
+    const struct etcd_memory *memory = exchange_caller_state(exchange);
 
-    return caller != NULL ? etcd_mirror_lacks_leader(&etcd_memory_of(caller)->mirror)
+    return memory != NULL ? etcd_mirror_lacks_leader(&memory->mirror)
                           : exchange_lacks_quorum(exchange);
 }
 
