@@ -8,11 +8,10 @@
 #define APM2_OWNER_H
 
 #include <stddef.h>
-#include <stdint.h>
 
 static inline void *owner_at(const void *member, size_t offset)
 {
-    return member != NULL ? (char *)(uintptr_t)member - offset : NULL;
+    return member != NULL ? (char *)member - offset : NULL;
 }
 
 /* The struct of which `pointer` is the `member`. NULL if the pointer is NULL. */

@@ -6,7 +6,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-#define CHAINS 16384u
 /* The live layer is written at once, with its positions. A draft can pause between its batches. */
 #define LIVE_BYTES_MAX (2u * MIB)
 #define DRAFT_BYTES_MAX (6u * MIB)
@@ -18,10 +17,10 @@
 #define KEYS_FOR_ONE_QUERY 64u
 
 struct cache_cell {
-    struct cache_cell *next, *next_dirty, *next_expected;
+    struct hash_link link; /* by the seeded hash of its key */
+    struct cache_cell *next_dirty, *next_expected;
     bool is_dirty, is_in_layer;
     bool is_stored; /* in this layer or below it */
-    uint64_t hash;
     uint64_t told_until_slice;
     uint8_t *bytes;
     size_t size; /* 0: there is no such entry */
@@ -40,6 +39,11 @@ void buf_wire(struct buf *buf, enum wire_id id, const void *message)
     buf_grow(buf, size);
 }
 
+static struct cache_cell *cell_of(const struct hash_link *link)
+{
+    return OWNER_OF(link, struct cache_cell, link);
+}
+
 static struct span key_of(const struct cache_cell *cell)
 {
     return span_of(cell->key, cell->key_size);
@@ -49,7 +53,6 @@ static struct prefix_index *index_of(struct cache *cache)
 {
     if (cache->index == NULL) {
         cache->index = mem_new(1, sizeof(*cache->index));
-        cache->chains = mem_new(CHAINS, sizeof(struct cache_cell *));
         randombytes_buf(cache->index->seed, sizeof(cache->index->seed));
         buf_init(&cache->replaced, SIZE_MAX / 8);
     }
@@ -57,28 +60,29 @@ static struct prefix_index *index_of(struct cache *cache)
 }
 
 /* A new cell waits to be read. */
-static struct cache_cell *find_in_chain(struct cache *cache, struct span key)
+static struct cache_cell *find_in_table(struct cache *cache, struct span key)
 {
     uint64_t hash = 0;
 
     (void)crypto_shorthash((uint8_t *)&hash, key.data, key.size, index_of(cache)->seed);
-    struct cache_cell **chain = &cache->chains[hash % CHAINS];
-    for (struct cache_cell *cell = *chain; cell != NULL; cell = cell->next)
-        if (cell->hash == hash && span_eq(key_of(cell), key))
-            return cell;
+    for (struct hash_link *at = hash_table_find(&cache->cells, hash); at != NULL;
+         at = hash_table_next(at))
+        if (span_eq(key_of(cell_of(at)), key))
+            return cell_of(at);
     struct cache_cell *cell = mem_resize(NULL, sizeof(*cell) + key.size);
     *cell = (struct cache_cell){
-        .next = *chain, .next_expected = cache->expected, .hash = hash, .key_size = key.size};
+        .link.key = hash, .next_expected = cache->expected, .key_size = key.size};
     memcpy(cell->key, key.data, key.size);
     cache->n_bytes += sizeof(*cell) + key.size;
-    return *chain = cache->expected = cell;
+    hash_table_add(&cache->cells, &cell->link);
+    return cache->expected = cell;
 }
 
 /* A merge reads an entry, and then writes it. */
 static struct cache_cell *find(struct cache *cache, struct span key)
 {
     if (cache->last_found == NULL || !span_eq(key_of(cache->last_found), key))
-        cache->last_found = find_in_chain(cache, key);
+        cache->last_found = find_in_table(cache, key);
     return cache->last_found;
 }
 
@@ -170,7 +174,7 @@ static void note_in(const struct cache *cache, struct indexed_prefix *prefix,
 
     if (decode(cell, &entry))
         due_tree_set(&prefix->keys, key_of(cell),
-                     merge_due_stamp(cache->is_lawful, key_of(cell), &entry), cell->hash);
+                     merge_due_stamp(cache->is_lawful, key_of(cell), &entry), cell->link.key);
     else
         due_tree_remove(&prefix->keys, key_of(cell));
 }
@@ -269,16 +273,15 @@ static void free_replaced(struct cache *cache)
     buf_clear(&cache->replaced);
 }
 
+static void free_cell(struct hash_link *link)
+{
+    free(cell_of(link)->bytes);
+    free(cell_of(link));
+}
+
 static void free_cells(struct cache *cache)
 {
-    for (uint32_t i = 0; i < CHAINS; i++) {
-        while (cache->chains[i] != NULL) {
-            struct cache_cell *cell = cache->chains[i];
-            cache->chains[i] = cell->next;
-            free(cell->bytes);
-            free(cell);
-        }
-    }
+    hash_table_release(&cache->cells, free_cell);
     cache->dirty = cache->expected = cache->last_found = NULL;
     cache->n_bytes = 0;
 }
@@ -290,7 +293,6 @@ void cache_forget(struct cache *cache)
     free_replaced(cache);
     buf_release(&cache->replaced);
     free_cells(cache);
-    free((void *)cache->chains);
     prefix_index_release(cache->index);
     free(cache->index);
     cache->index = NULL;
@@ -423,7 +425,8 @@ static void skip_empty_kept(struct cache *cache)
     UNCLEARED struct entry_key above;
     uint32_t n = 0;
 
-    for (struct indexed_prefix *at = cache->index->expected; at != NULL; at = at->next_expected) {
+    for (struct indexed_prefix *at = prefix_index_expected(cache->index, NULL); at != NULL;
+         at = prefix_index_expected(cache->index, at)) {
         const struct span prefix = span_of(at->bytes, at->size);
         if (at->bytes[0] != RANGE_KEPT)
             continue;
@@ -437,8 +440,8 @@ static void skip_empty_kept(struct cache *cache)
     if (n < KEYS_FOR_ONE_QUERY)
         return;
     struct table_rows rows = tables_scan(cache->tables, cache->layer, lowest, entry_key_span(&end));
-    for (struct indexed_prefix *at = cache->index->expected; rows.n == 0 && at != NULL;
-         at = at->next_expected)
+    for (struct indexed_prefix *at = prefix_index_expected(cache->index, NULL);
+         rows.n == 0 && at != NULL; at = prefix_index_expected(cache->index, at))
         at->is_complete |= at->bytes[0] == RANGE_KEPT;
     table_rows_release(&rows);
 }
@@ -461,8 +464,8 @@ static void read_prefixes(struct cache *cache, struct indexed_prefix *wanted)
         skip_empty_kept(cache);
     cache->index->has_new = false;
     prefixes[0] = wanted;
-    for (struct indexed_prefix *at = cache->index->expected; at != NULL && n < BATCH_ROWS;
-         at = at->next_expected)
+    for (struct indexed_prefix *at = prefix_index_expected(cache->index, NULL);
+         at != NULL && n < BATCH_ROWS; at = prefix_index_expected(cache->index, at))
         if (at != wanted && !at->is_complete && at->unread == NULL)
             prefixes[n++] = at;
     for (uint32_t i = 0; i < n; i++)

@@ -8,6 +8,7 @@
 #define APM2_ANTI_ENTROPY_CACHE_H
 
 #include "common/platform/os/buf.h"
+#include "common/platform/os/hash_table.h"
 #include "common/pure/observe/merge.h"
 #include "services/anti-entropy/store/tables.h"
 #include "services/anti-entropy/merged/prefix_index.h"
@@ -36,7 +37,8 @@ struct cache {
     bool is_damaged;
     bool damaged_base[ENTRY_BUCKETS];
 
-    struct cache_cell **chains, *dirty, *expected, *last_found;
+    struct hash_table cells;
+    struct cache_cell *dirty, *expected, *last_found;
     struct prefix_index *index;
     bool has_unwritten_match; /* a dirty cell may be what a search looks for */
     size_t n_bytes;

@@ -18,32 +18,41 @@ static uint64_t hash_of(const struct prefix_index *index, struct span prefix)
     return hash;
 }
 
-static struct indexed_prefix **link_to(struct prefix_index *index, struct span prefix,
-                                       uint64_t hash)
+static struct indexed_prefix *look_up(const struct prefix_index *index, struct span prefix,
+                                      uint64_t hash)
 {
-    struct indexed_prefix **link = &index->chains[hash % PREFIX_INDEX_CHAINS];
-
-    while (*link != NULL && !span_eq(span_of((*link)->bytes, (*link)->size), prefix))
-        link = &(*link)->next_in_chain;
-    return link;
+    for (struct hash_link *at = hash_table_find(&index->table, hash); at != NULL;
+         at = hash_table_next(at)) {
+        struct indexed_prefix *found = OWNER_OF(at, struct indexed_prefix, link);
+        if (span_eq(span_of(found->bytes, found->size), prefix))
+            return found;
+    }
+    return NULL;
 }
 
 struct indexed_prefix *prefix_index_find(struct prefix_index *index, struct span prefix)
 {
     const uint64_t hash = hash_of(index, prefix);
-    struct indexed_prefix **link = link_to(index, prefix, hash);
+    struct indexed_prefix *found = look_up(index, prefix, hash);
 
-    if (*link == NULL) {
-        struct indexed_prefix *added = mem_resize(NULL, sizeof(*added) + prefix.size);
-        *added = (struct indexed_prefix){.next = index->all, .hash = hash, .size = prefix.size};
-        memcpy(added->bytes, prefix.data, prefix.size);
-        *(index->expected != NULL ? &index->last_expected->next_expected : &index->expected) =
-            added;
-        *link = index->all = index->last_expected = added;
+    if (found == NULL) {
+        found = mem_resize(NULL, sizeof(*found) + prefix.size);
+        *found = (struct indexed_prefix){.link.key = hash, .size = prefix.size};
+        memcpy(found->bytes, prefix.data, prefix.size);
+        hash_table_add(&index->table, &found->link);
+        list_append(&index->all, &found->in_all);
+        list_append(&index->expected, &found->in_expected);
         index->has_new = true;
     }
-    (*link)->used_in_slice = index->slice;
-    return *link;
+    found->used_in_slice = index->slice;
+    return found;
+}
+
+struct indexed_prefix *prefix_index_expected(const struct prefix_index *index,
+                                             const struct indexed_prefix *after)
+{
+    return OWNER_OF(after != NULL ? after->in_expected.next : index->expected.first,
+                    struct indexed_prefix, in_expected);
 }
 
 size_t prefix_index_holders(struct prefix_index *index, struct span key,
@@ -51,20 +60,20 @@ size_t prefix_index_holders(struct prefix_index *index, struct span key,
 {
     size_t sizes[3], n = 0;
 
-    for (size_t i = index->all != NULL ? merge_prefixes(key, sizes) : 0; i-- > 0;) {
+    for (size_t i = index->table.n > 0 ? merge_prefixes(key, sizes) : 0; i-- > 0;) {
         const struct span prefix = span_of(key.data, sizes[i]);
-        ret_holders[n] = *link_to(index, prefix, hash_of(index, prefix));
+        ret_holders[n] = look_up(index, prefix, hash_of(index, prefix));
         n += ret_holders[n] != NULL;
     }
     return n;
 }
 
-static void forget(struct prefix_index *index, struct indexed_prefix **link)
+static void free_prefix(struct hash_link *link)
 {
-    struct indexed_prefix *prefix = *link;
+    struct indexed_prefix *prefix = OWNER_OF(link, struct indexed_prefix, link);
 
-    *link = prefix->next;
-    *link_to(index, span_of(prefix->bytes, prefix->size), prefix->hash) = prefix->next_in_chain;
+    list_remove(&prefix->in_all);
+    list_remove(&prefix->in_expected);
     due_tree_destroy(&prefix->keys);
     free(prefix->unread);
     free(prefix);
@@ -80,19 +89,19 @@ static uint64_t slices_kept(const struct indexed_prefix *prefix)
 
 void prefix_index_end_slice(struct prefix_index *index)
 {
-    index->expected = NULL;
     index->slice++;
-    for (struct indexed_prefix **link = &index->all; *link != NULL;) {
-        if (index->slice > (*link)->used_in_slice + slices_kept(*link))
-            forget(index, link);
-        else
-            link = &(*link)->next;
+    for (struct list_link *at = index->all.first, *next; at != NULL; at = next) {
+        struct indexed_prefix *prefix = OWNER_OF(at, struct indexed_prefix, in_all);
+        next = at->next;
+        list_remove(&prefix->in_expected);
+        if (index->slice > prefix->used_in_slice + slices_kept(prefix)) {
+            hash_table_remove(&index->table, &prefix->link);
+            free_prefix(&prefix->link);
+        }
     }
 }
 
 void prefix_index_release(struct prefix_index *index)
 {
-    index->expected = NULL;
-    while (index->all != NULL)
-        forget(index, &index->all);
+    hash_table_release(&index->table, free_prefix);
 }

@@ -8,16 +8,17 @@
 #ifndef APM2_MERGED_PREFIX_INDEX_H
 #define APM2_MERGED_PREFIX_INDEX_H
 
+#include "common/platform/os/hash_table.h"
+#include "common/pure/base/list.h"
 #include "services/anti-entropy/merged/due_tree.h"
 
-#define PREFIX_INDEX_CHAINS 2048u
-
 struct indexed_prefix {
-    struct indexed_prefix *next, *next_in_chain, *next_expected;
-    struct due_tree *keys;
+    struct hash_link link; /* by the seeded hash of its bytes */
+    struct list_link in_all, in_expected;
+    struct treap_node *keys; /* a due_tree */
     bool is_complete, was_searched;
     struct entry_key *unread; /* where reading goes on; NULL: at the prefix */
-    uint64_t n_rows_read, used_in_slice, hash;
+    uint64_t n_rows_read, used_in_slice;
     size_t size;
     uint8_t bytes[];
 };
@@ -25,14 +26,19 @@ struct indexed_prefix {
 /* Begins as zeros, with a random `seed`. */
 struct prefix_index {
     uint8_t seed[16];
-    struct indexed_prefix *chains[PREFIX_INDEX_CHAINS], *all;
-    struct indexed_prefix *expected, *last_expected; /* new in this slice, the oldest first */
-    bool has_new;                                    /* for the owner to reset */
+    struct hash_table table;
+    struct list all;
+    struct list expected; /* new in this slice, the oldest first */
+    bool has_new;         /* for the owner to reset */
     uint64_t slice;
 };
 
 /* Known, or new and unread. */
 struct indexed_prefix *prefix_index_find(struct prefix_index *index, struct span prefix);
+/* The prefix in `expected` after that one, or the first after NULL. NULL: there is no further one.
+ */
+struct indexed_prefix *prefix_index_expected(const struct prefix_index *index,
+                                             const struct indexed_prefix *after);
 /* Returns how many of the key's prefixes are indexed. */
 size_t prefix_index_holders(struct prefix_index *index, struct span key,
                             struct indexed_prefix *ret_holders[3]);

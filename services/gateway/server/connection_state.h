@@ -6,11 +6,11 @@
 
 #include <netinet/in.h>
 
+#include "common/pure/base/list.h"
 #include "services/gateway/server/pending.h"
 #include "services/gateway/server/socket_address.h"
 #include "services/gateway/server/tls.h"
 #include "services/gateway/server/url.h"
-#include "services/libapm2/base/list.h"
 
 #define LISTENERS_MAX 16u
 

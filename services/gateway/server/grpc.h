@@ -8,7 +8,7 @@
 
 #include <nghttp2/nghttp2.h>
 
-#include "services/libapm2/base/list.h"
+#include "common/pure/base/list.h"
 #include "services/gateway/server/exchange.h"
 #include "services/gateway/server/pending.h"
 

@@ -10,7 +10,7 @@
 #include <gnutls/gnutls.h>
 #include <stdint.h>
 
-#include "services/libapm2/base/list.h"
+#include "common/pure/base/list.h"
 
 #define HTTP2_STREAMS_MAX 8192u
 /* Until a call has shown a caller's credentials. */

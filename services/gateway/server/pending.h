@@ -8,8 +8,8 @@
 #ifndef APM2_GATEWAY_PENDING_H
 #define APM2_GATEWAY_PENDING_H
 
+#include "common/platform/os/timer_heap.h"
 #include "services/gateway/server/caller.h"
-#include "services/libapm2/base/timer_heap.h"
 
 /* `call` is closed when this returns. */
 typedef void pending_fn(void *state, struct apm2_call *call);

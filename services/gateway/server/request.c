@@ -26,7 +26,7 @@ static struct exchange *first_of(const struct caller *caller, enum flow_queue qu
 {
     struct list_link *link = caller->queues[queue].first;
 
-    return link != NULL ? OWNER_OF(link, struct exchange, in_queue) : NULL;
+    return OWNER_OF(link, struct exchange, in_queue);
 }
 
 /* A probe of the gateway's health must not fail because its caller is busy. */

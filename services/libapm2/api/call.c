@@ -246,5 +246,5 @@ struct apm2_call *apm2_session_next(struct apm2_session *session)
         list_remove(first);
     session_update_fd(session);
     engine_unlock(session->engine);
-    return first != NULL ? OWNER_OF(first, struct apm2_call, link) : NULL;
+    return OWNER_OF(first, struct apm2_call, link);
 }

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "services/libapm2/base/list.h"
+#include "common/pure/base/list.h"
 
 struct latch {
     struct list_link link; /* among those that are about to open */

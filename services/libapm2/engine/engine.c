@@ -351,7 +351,7 @@ void engine_unref(struct engine *engine)
         return;
     (void)pthread_mutex_destroy(&engine->mutex);
     timer_heap_release(&engine->timers);
-    number_map_release(&engine->requests.by_number);
+    hash_table_release(&engine->requests.by_number, NULL);
     for (uint32_t i = 0; i < ENGINE_PARTS_MAX; i++)
         free(engine->parts[i].state);
     free(engine->key.path);

@@ -13,11 +13,11 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "services/libapm2/base/timer_heap.h"
+#include "common/platform/os/hash_table.h"
+#include "common/platform/os/timer_heap.h"
+#include "common/pure/base/list.h"
 #include "services/libapm2/apm2_command.h"
-#include "services/libapm2/base/list.h"
 #include "services/libapm2/engine/merge_rules.h"
-#include "services/libapm2/base/number_map.h"
 #include "services/libapm2/transport/panel.h"
 #include "services/libapm2/engine/retry.h"
 #include "services/libapm2/engine/window.h"
@@ -51,7 +51,7 @@ struct engine_key {
 
 /* The requests, each of which is in one of the lists until it is done. */
 struct engine_requests {
-    struct number_map by_number;
+    struct hash_table by_number;
     uint64_t last_number;
     struct list unsigned_ones; /* they wait for the chain's height */
     struct list gathered;      /* they wait for others to share a bundle with, or for the window */

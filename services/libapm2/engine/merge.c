@@ -189,7 +189,7 @@ static void sign_together(struct request *const *members, uint32_t n, uint64_t n
 
 static struct request *oldest_in(const struct list *queue)
 {
-    return queue->first != NULL ? OWNER_OF(queue->first, struct request, link) : NULL;
+    return OWNER_OF(queue->first, struct request, link);
 }
 
 static uint64_t due_ms_of(const struct engine_requests *requests, const struct list *queue)

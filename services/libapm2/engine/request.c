@@ -80,7 +80,7 @@ static void put_in_line(struct request *request)
 void request_end(struct request *request, enum apm2_fate fate)
 {
     request->receipt.fate = fate;
-    apm2_panel_forget(request->task.engine->panel, request->entry.number);
+    apm2_panel_forget(request->task.engine->panel, request->entry.key);
     move(request, REQUEST_DONE, NULL);
     task_cancel(&request->task);
     task_soon(request->owner);
@@ -103,8 +103,8 @@ static void take_number(struct request *request)
 {
     struct engine_requests *requests = &request->task.engine->requests;
 
-    request->entry.number = ++requests->last_number;
-    number_map_add(&requests->by_number, &request->entry);
+    request->entry.key = ++requests->last_number;
+    hash_table_add(&requests->by_number, &request->entry);
 }
 
 static void drop_number(struct request *request)
@@ -112,8 +112,8 @@ static void drop_number(struct request *request)
     struct engine *engine = request->task.engine;
 
     if (request->state != REQUEST_DONE)
-        apm2_panel_forget(engine->panel, request->entry.number);
-    number_map_remove(&engine->requests.by_number, &request->entry);
+        apm2_panel_forget(engine->panel, request->entry.key);
+    hash_table_remove(&engine->requests.by_number, &request->entry);
 }
 
 void request_lease_id(const struct request *request, uint8_t ret_id[APM2_HASH_BYTES])
@@ -268,7 +268,7 @@ bool request_send(struct request *request)
 {
     struct engine *engine = request->task.engine;
     const struct panel_request message = {
-        .number = request->entry.number,
+        .number = request->entry.key,
         .bundle = request->bundle,
         .verb = request->verb,
         .args = request->args,
@@ -311,7 +311,7 @@ void requests_flush(struct engine *engine)
 const struct apm2_receipt *request_receipt(struct request *request)
 {
     uint32_t n_told = request->state != REQUEST_DONE
-                          ? apm2_panel_told(request->task.engine->panel, request->entry.number)
+                          ? apm2_panel_told(request->task.engine->panel, request->entry.key)
                           : 0;
 
     if (n_told > request->receipt.n_told)

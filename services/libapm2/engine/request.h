@@ -56,7 +56,7 @@ struct request {
     struct task task;
     struct task *owner;
     struct list_link link;
-    struct number_entry entry;
+    struct hash_link entry; /* its key is the request's number */
     unsigned flags;
     enum request_state state;
     uint64_t began_ms;    /* before it first left */

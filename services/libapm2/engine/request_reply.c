@@ -184,8 +184,8 @@ static void on_refusal(struct request *request, struct apm2_reply *reply)
 
 void requests_hear(struct engine *engine, const struct apm2_reply *reply)
 {
-    struct number_entry *entry = number_map_find(&engine->requests.by_number, reply->request);
-    struct request *request = entry != NULL ? OWNER_OF(entry, struct request, entry) : NULL;
+    struct hash_link *entry = hash_table_find(&engine->requests.by_number, reply->request);
+    struct request *request = OWNER_OF(entry, struct request, entry);
 
     if (!request_was_sent(request) || request->state == REQUEST_DONE ||
         (reply->kind == APM2_ANSWER) != (request->verb != NULL))

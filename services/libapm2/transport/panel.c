@@ -172,7 +172,7 @@ static void await_at_witnesses(const struct apm2_panel *panel, struct pending *p
         seats_fill(seats, first, seats_where(seats, is_witness), seats->n_needed);
 
     for (uint64_t left = chosen & ~first; left != 0; left &= left - 1)
-        if (client_await_outcome(seats->seated[seats_first(left)]->client, pending->request.number,
+        if (client_await_outcome(seats->seated[seats_first(left)]->client, pending->request.key,
                                  pending->bundle))
             pending->awaiting |= seat_bit(seats_first(left));
     pending->shown = pending->awaiting;
@@ -259,7 +259,7 @@ bool apm2_panel_submit(struct apm2_panel *panel, uint64_t request, const struct 
 
 static void ask_seat(struct apm2_panel *panel, struct pending *pending, uint32_t i, uint64_t now_ms)
 {
-    const struct panel_request request = {.number = pending->request.number,
+    const struct panel_request request = {.number = pending->request.key,
                                           .bundle = pending->bundle,
                                           .seat = i,
                                           .is_urgent = pending->is_urgent};

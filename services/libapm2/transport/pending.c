@@ -6,16 +6,14 @@
 
 struct pending *pending_find(const struct pending_table *table, uint64_t request)
 {
-    struct number_entry *entry = number_map_find(&table->by_request, request);
-
-    return entry != NULL ? OWNER_OF(entry, struct pending, request) : NULL;
+    return OWNER_OF(hash_table_find(&table->by_request, request), struct pending, request);
 }
 
 struct pending *pending_add(struct pending_table *table, uint32_t n_seats, uint64_t request)
 {
     struct pending *pending = mem_new(1, sizeof(*pending) + n_seats * sizeof(pending->seats[0]));
 
-    pending->request.number = request;
+    pending->request.key = request;
     pending->age_rank = ++table->last_rank;
     pending->round_ms = pending->spread_ms = CLOCK_NEVER;
     pending->n_seats = n_seats;
@@ -23,7 +21,7 @@ struct pending *pending_add(struct pending_table *table, uint32_t n_seats, uint6
     for (uint32_t i = 0; i < n_seats; i++)
         pending->seats[i].ask_ms = CLOCK_NEVER;
     list_append(&table->all, &pending->link);
-    number_map_add(&table->by_request, &pending->request);
+    hash_table_add(&table->by_request, &pending->request);
     return pending;
 }
 
@@ -32,7 +30,7 @@ void pending_end(struct pending_table *table, struct pending *pending)
     if (pending == NULL)
         return;
     list_remove(&pending->link);
-    number_map_remove(&table->by_request, &pending->request);
+    hash_table_remove(&table->by_request, &pending->request);
     timer_heap_set(&table->timers, &pending->timer, CLOCK_NEVER);
     free(pending->bundle);
     free(pending->opinions);
@@ -45,7 +43,7 @@ void pending_end_all(struct pending_table *table)
         next = link->next;
         pending_end(table, OWNER_OF(link, struct pending, link));
     }
-    number_map_release(&table->by_request);
+    hash_table_release(&table->by_request, NULL);
     timer_heap_release(&table->timers);
 }
 
@@ -70,7 +68,5 @@ void pending_schedule(struct pending_table *table, struct pending *pending)
 
 struct pending *pending_take_due(struct pending_table *table, uint64_t now_ms)
 {
-    struct heap_timer *timer = timer_heap_take(&table->timers, now_ms);
-
-    return timer != NULL ? OWNER_OF(timer, struct pending, timer) : NULL;
+    return OWNER_OF(timer_heap_take(&table->timers, now_ms), struct pending, timer);
 }

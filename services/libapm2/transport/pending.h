@@ -4,9 +4,9 @@
 #ifndef APM2_PENDING_H
 #define APM2_PENDING_H
 
-#include "services/libapm2/base/list.h"
-#include "services/libapm2/base/number_map.h"
-#include "services/libapm2/base/timer_heap.h"
+#include "common/platform/os/hash_table.h"
+#include "common/platform/os/timer_heap.h"
+#include "common/pure/base/list.h"
 #include "services/libapm2/transport/agreement.h"
 #include "services/libapm2/transport/seats.h"
 
@@ -28,7 +28,7 @@ struct pending_seat {
 };
 
 struct pending {
-    struct number_entry request;
+    struct hash_link request; /* its key is the request's number */
     struct list_link link;
     struct heap_timer timer;
     uint64_t age_rank;          /* a newer request has a higher one */
@@ -55,7 +55,7 @@ struct pending {
 /* Zeroed: it is empty. */
 struct pending_table {
     struct list all;
-    struct number_map by_request;
+    struct hash_table by_request;
     struct timer_heap timers;
     uint64_t last_rank;
 };

@@ -32,7 +32,7 @@ static void step(struct task *task, uint64_t now_ms);
 
 static struct subscription *subscription_of(struct list_link *link)
 {
-    return link != NULL ? OWNER_OF(link, struct subscription, link) : NULL;
+    return OWNER_OF(link, struct subscription, link);
 }
 
 static struct subscription *first_of(const struct channel *channel)

@@ -4,8 +4,8 @@
 #ifndef APM2_ETCD_HANDLERS_H
 #define APM2_ETCD_HANDLERS_H
 
+#include "common/pure/base/list.h"
 #include "services/gateway/server/exchange.h"
-#include "services/libapm2/base/list.h"
 
 /* X(path of JSON below /v3, method of gRPC, handler, flags) */
 #define ETCD_CALLS(X)                                                                              \

@@ -1,6 +1,6 @@
 #include "services/gateway/etcd/hub/etcd_hub.h"
 
-#include "services/libapm2/base/list.h"
+#include "common/pure/base/owner.h"
 
 void etcd_hub_add(struct etcd_hub *hub, struct etcd_sleeper *sleeper,
                   const struct etcd_range *range)
@@ -35,7 +35,7 @@ void etcd_hub_wake_all(struct etcd_hub *hub)
 {
     hub->alarm = 0;
     while (hub->sleepers.root != NULL)
-        wake(hub, hub->sleepers.root, hub->revision);
+        wake(hub, etcd_ranges_any(&hub->sleepers), hub->revision);
 }
 
 void etcd_hub_advance(struct etcd_hub *hub)

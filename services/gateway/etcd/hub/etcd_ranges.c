@@ -1,5 +1,7 @@
 #include "services/gateway/etcd/hub/etcd_ranges.h"
 
+#include "common/pure/base/must.h"
+
 static const char *end_of(const struct etcd_range *range)
 {
     return range->kind == ETCD_RANGE_MANY ? range->to : range->from;
@@ -13,39 +15,36 @@ static bool reaches(const struct etcd_range *range, const char *name)
     return order > 0 || (order == 0 && range->kind == ETCD_RANGE_ONE);
 }
 
-static struct etcd_range_node *update(struct etcd_range_node *node)
+static struct etcd_range_node *node_of(const struct treap_node *in_tree)
 {
+    return OWNER_OF(in_tree, struct etcd_range_node, in_tree);
+}
+
+static void refresh(struct treap_node *in_tree)
+{
+    struct etcd_range_node *node = node_of(in_tree);
+
     node->last = node->range;
-    if (node->left != NULL && reaches(node->left->last, end_of(node->last)))
-        node->last = node->left->last;
-    if (node->right != NULL && reaches(node->right->last, end_of(node->last)))
-        node->last = node->right->last;
-    return node;
+    for (size_t i = 0; i < 2; i++) {
+        const struct etcd_range_node *child = node_of(in_tree->children[i]);
+        if (child != NULL && reaches(child->last, end_of(node->last)))
+            node->last = child->last;
+    }
 }
 
-/* Ties need an order that does not follow the priorities, or equal ranges would form a list. */
-static bool is_before(const struct etcd_range_node *a, const struct etcd_range_node *b)
+/* A node is its own key. Ties need an order that does not follow the priorities, or equal ranges
+ * would form a list. */
+static int compare(const void *key, const struct treap_node *in_tree)
 {
-    const int order = strcmp(a->range->from, b->range->from);
+    const struct etcd_range_node *node = key;
+    const int order = strcmp(node->range->from, node_of(in_tree)->range->from);
+    const uint64_t a = __builtin_bswap64(node->in_tree.priority),
+                   b = __builtin_bswap64(in_tree->priority);
 
-    return order != 0 ? order < 0 : __builtin_bswap64(a->priority) < __builtin_bswap64(b->priority);
+    return order != 0 ? order : (a > b) - (a < b);
 }
 
-static struct etcd_range_node *insert(struct etcd_range_node *tree, struct etcd_range_node *node)
-{
-    if (tree == NULL)
-        return update(node);
-    const bool goes_left = is_before(node, tree);
-    struct etcd_range_node **side = goes_left ? &tree->left : &tree->right;
-    struct etcd_range_node *child = *side = insert(*side, node);
-
-    if (child->priority < tree->priority)
-        return update(tree);
-    struct etcd_range_node **inner = goes_left ? &child->right : &child->left;
-    *side = *inner;
-    *inner = update(tree);
-    return update(child);
-}
+static const struct treap_rules rules = {compare, refresh};
 
 void etcd_ranges_add(struct etcd_ranges *ranges, struct etcd_range_node *node,
                      const struct etcd_range *range)
@@ -55,45 +54,30 @@ void etcd_ranges_add(struct etcd_ranges *ranges, struct etcd_range_node *node,
     /* This generator has the full period, so no two priorities are equal. */
     ranges->random = ranges->random * UINT64_C(6364136223846793005) + 1;
     *node = (struct etcd_range_node){.range = range->kind == ETCD_RANGE_EMPTY ? &empty : range,
-                                     .priority = ranges->random};
-    ranges->root = insert(ranges->root, node);
-}
-
-static struct etcd_range_node *join(struct etcd_range_node *low, struct etcd_range_node *high)
-{
-    if (low == NULL || high == NULL)
-        return low != NULL ? low : high;
-    if (low->priority > high->priority) {
-        low->right = join(low->right, high);
-        return update(low);
-    }
-    high->left = join(low, high->left);
-    return update(high);
-}
-
-static struct etcd_range_node *without(struct etcd_range_node *tree,
-                                       const struct etcd_range_node *node)
-{
-    if (tree == node)
-        return join(tree->left, tree->right);
-    struct etcd_range_node **side = is_before(node, tree) ? &tree->left : &tree->right;
-
-    *side = without(*side, node);
-    return update(tree);
+                                     .in_tree.priority = ranges->random};
+    (void)treap_put(&ranges->root, node, &node->in_tree, &rules);
 }
 
 void etcd_ranges_remove(struct etcd_ranges *ranges, const struct etcd_range_node *node)
 {
-    ranges->root = without(ranges->root, node);
+    MUST(treap_take(&ranges->root, node, &rules) == &node->in_tree);
+}
+
+struct etcd_range_node *etcd_ranges_any(const struct etcd_ranges *ranges)
+{
+    return node_of(ranges->root);
 }
 
 /* If a range on the left reaches the name without containing it, it begins behind the name, and so
  * do all on the right. */
 struct etcd_range_node *etcd_ranges_find(const struct etcd_ranges *ranges, const char *name)
 {
-    struct etcd_range_node *node = ranges->root;
+    struct etcd_range_node *node = node_of(ranges->root);
 
-    while (node != NULL && !etcd_range_has(node->range, name))
-        node = node->left != NULL && reaches(node->left->last, name) ? node->left : node->right;
+    while (node != NULL && !etcd_range_has(node->range, name)) {
+        struct etcd_range_node *left = node_of(node->in_tree.children[0]);
+        node =
+            left != NULL && reaches(left->last, name) ? left : node_of(node->in_tree.children[1]);
+    }
     return node;
 }

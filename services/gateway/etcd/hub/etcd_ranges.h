@@ -7,17 +7,17 @@
 #ifndef APM2_GATEWAY_ETCD_RANGES_H
 #define APM2_GATEWAY_ETCD_RANGES_H
 
+#include "common/pure/base/treap.h"
 #include "common/pure/etcd/etcd_name.h"
 
 struct etcd_range_node {
+    struct treap_node in_tree;
     const struct etcd_range *range, *last;
-    struct etcd_range_node *left, *right;
-    uint64_t priority;
 };
 
 /* Zeroed, it is empty. */
 struct etcd_ranges {
-    struct etcd_range_node *root;
+    struct treap_node *root;
     uint64_t random; /* seed it, so that clients cannot choose the tree's shape */
 };
 
@@ -25,6 +25,8 @@ struct etcd_ranges {
 void etcd_ranges_add(struct etcd_ranges *ranges, struct etcd_range_node *node,
                      const struct etcd_range *range);
 void etcd_ranges_remove(struct etcd_ranges *ranges, const struct etcd_range_node *node);
+/* NULL: the set is empty. */
+struct etcd_range_node *etcd_ranges_any(const struct etcd_ranges *ranges);
 /* NULL: no range contains the name. */
 struct etcd_range_node *etcd_ranges_find(const struct etcd_ranges *ranges, const char *name);
 

@@ -10,7 +10,7 @@
 #ifndef APM2_ETCD_MIRROR_H
 #define APM2_ETCD_MIRROR_H
 
-#include "services/libapm2/base/list.h"
+#include "common/pure/base/list.h"
 #include "services/libapm2/engine/merge_rules.h"
 #include "services/gateway/etcd/message/etcd_error.h"
 #include "services/gateway/etcd/mirror/etcd_budget.h"

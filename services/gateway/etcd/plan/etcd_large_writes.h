@@ -9,7 +9,7 @@
 #define APM2_ETCD_LARGE_WRITES_H
 
 #include "common/pure/base/ids.h"
-#include "services/libapm2/base/list.h"
+#include "common/pure/base/list.h"
 
 /* Both are all zero at first. */
 struct etcd_large_writes {

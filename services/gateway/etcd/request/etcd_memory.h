@@ -7,11 +7,11 @@
 #ifndef APM2_GATEWAY_ETCD_MEMORY_H
 #define APM2_GATEWAY_ETCD_MEMORY_H
 
+#include "common/pure/base/list.h"
 #include "services/gateway/etcd/plan/etcd_large_writes.h"
 #include "services/gateway/etcd/mirror/etcd_mirror.h"
 #include "services/gateway/etcd/hub/etcd_replay.h"
 #include "services/gateway/server/caller.h"
-#include "services/libapm2/base/list.h"
 
 /* What a caller's feeds share. See etcd_feed.c. */
 struct etcd_feeds {

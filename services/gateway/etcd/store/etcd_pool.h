@@ -7,14 +7,14 @@
 #ifndef APM2_ETCD_POOL_H
 #define APM2_ETCD_POOL_H
 
+#include "common/platform/os/hash_table.h"
 #include "services/libapm2/apm2_objects.h"
 
 /* What the allocator adds to a block. */
 #define ETCD_BLOCK_OVERHEAD 16u
 
 struct etcd_value {
-    struct etcd_value *next; /* in its bucket */
-    uint32_t hash, size;
+    struct hash_link link; /* the high half of its key is a hash, and the low half is the size */
     uint32_t n_references;
     uint32_t n_present; /* references by the newest version of a key */
     char bytes[];
@@ -22,12 +22,16 @@ struct etcd_value {
 
 /* Zeroed, it is empty. It holds no memory once all values are released. */
 struct etcd_pool {
-    struct etcd_value **buckets;
-    size_t n_buckets, n_values;
+    struct hash_table values;
     /* The stores add their keys and versions to these two. */
     size_t n_bytes;
     size_t n_present_bytes; /* the part that no trimming of history frees */
 };
+
+static inline uint32_t etcd_value_size(const struct etcd_value *value)
+{
+    return (uint32_t)value->link.key;
+}
 
 /* Returns a reference to a copy of the object's value. */
 struct etcd_value *etcd_pool_take(struct etcd_pool *pool, const struct apm2_object *object);

@@ -83,7 +83,7 @@ static void set_value(struct etcd_store *store, struct etcd_version *version,
 {
     version->value = value;
     version->object.value = value->bytes;
-    version->object.value_size = value->size;
+    version->object.value_size = etcd_value_size(value);
     version->n_bytes += (uint32_t)etcd_value_bytes(value);
     store->n_bytes += etcd_value_bytes(value);
 }

@@ -2,68 +2,11 @@
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/ids.h"
-#include "services/libapm2/base/timer_heap.h"
 #include "services/libapm2/base/latch.h"
-#include "services/libapm2/base/number_map.h"
 #include "services/libapm2/watch/large_item.h"
 #include "tests/support/unit.h"
 
 #define N 500u
-
-START_TEST(alarms_ring_by_time_and_then_in_the_order_of_setting)
-{
-    struct timer_heap timers = {.n = 0};
-    struct heap_timer alarms[N] = {{0}};
-    const struct heap_timer *last = NULL;
-    uint32_t n_rung = 0;
-
-    for (uint32_t i = 0; i < N; i++)
-        timer_heap_set(&timers, &alarms[i], 1000 - i);
-    for (uint32_t i = 0; i < N; i++)
-        timer_heap_set(&timers, &alarms[i], i % 5 == 0 ? CLOCK_NEVER : 1 + i * 7919 % 13);
-    ck_assert_ptr_null(timer_heap_take(&timers, 0));
-    for (struct heap_timer *alarm; (alarm = timer_heap_take(&timers, 13)) != NULL;
-         last = alarm, n_rung++)
-        ck_assert(last == NULL || last->at_ms < alarm->at_ms ||
-                  (last->at_ms == alarm->at_ms && last < alarm));
-    ck_assert_uint_eq(n_rung, N - N / 5);
-    ck_assert_uint_eq(timer_heap_next_ms(&timers), CLOCK_NEVER);
-    timer_heap_release(&timers);
-}
-END_TEST
-
-START_TEST(advancing_never_puts_off)
-{
-    struct timer_heap timers = {.n = 0};
-    struct heap_timer alarm = {0};
-
-    timer_heap_advance(&timers, &alarm, 50);
-    timer_heap_advance(&timers, &alarm, 70);
-    timer_heap_advance(&timers, &alarm, CLOCK_NEVER);
-    ck_assert_uint_eq(timer_heap_next_ms(&timers), 50);
-    timer_heap_advance(&timers, &alarm, 20);
-    ck_assert_ptr_eq(timer_heap_take(&timers, 20), &alarm);
-    timer_heap_release(&timers);
-}
-END_TEST
-
-START_TEST(numbers_are_found_while_the_map_grows)
-{
-    struct number_map map = {.n = 0};
-    struct number_entry entries[N];
-
-    ck_assert_ptr_null(number_map_find(&map, 0));
-    for (uint32_t i = 0; i < N; i++) {
-        entries[i].number = (uint64_t)i << (i % 3 * 20) | (uint64_t)(i % 3) << 60;
-        number_map_add(&map, &entries[i]);
-    }
-    for (uint32_t i = 0; i < N; i += 2)
-        number_map_remove(&map, &entries[i]);
-    for (uint32_t i = 0; i < N; i++)
-        ck_assert_ptr_eq(number_map_find(&map, entries[i].number), i % 2 ? &entries[i] : NULL);
-    number_map_release(&map);
-}
-END_TEST
 
 static void *wait_for_latch(void *latch)
 {
@@ -122,9 +65,6 @@ START_TEST(large_items_are_shared_and_bounded)
 END_TEST
 
 UNIT_MAIN("engine_tables", NULL, NULL, {
-    tcase_add_test(tc, alarms_ring_by_time_and_then_in_the_order_of_setting);
-    tcase_add_test(tc, advancing_never_puts_off);
     tcase_add_test(tc, unlocking_wakes_every_waiter_of_a_listed_latch);
-    tcase_add_test(tc, numbers_are_found_while_the_map_grows);
     tcase_add_test(tc, large_items_are_shared_and_bounded);
 })

@@ -55,11 +55,11 @@ START_TEST(a_range_is_found_exactly_if_one_contains_the_name)
 }
 END_TEST
 
-static unsigned depth_of(const struct etcd_range_node *node)
+static unsigned depth_of(const struct treap_node *node)
 {
     if (node == NULL)
         return 0;
-    const unsigned left = depth_of(node->left), right = depth_of(node->right);
+    const unsigned left = depth_of(node->children[0]), right = depth_of(node->children[1]);
     return 1 + (left > right ? left : right);
 }
 

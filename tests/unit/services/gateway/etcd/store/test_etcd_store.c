@@ -115,7 +115,7 @@ static uint64_t check_past(uint64_t oldest)
     ck_assert(store.n_bytes == store.n_present_bytes && pool.n_bytes == store.n_bytes &&
               pool.n_present_bytes == store.n_bytes);
     etcd_store_clear(&store);
-    ck_assert(pool.n_bytes == 0 && pool.n_present_bytes == 0 && pool.buckets == NULL);
+    ck_assert(pool.n_bytes == 0 && pool.n_present_bytes == 0 && pool.values.buckets == NULL);
     return floor;
 }
 

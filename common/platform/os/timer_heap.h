@@ -2,11 +2,12 @@
  * timer_heap - timers in the order of their times; those with the same time in the order of
  * setting.
  *
- * A binary heap. The timers are members of the caller's structs. A zeroed heap is empty, and a
- * zeroed timer is not set.
+ * Give the item a struct heap_timer and set it. Sleep until timer_heap_next_ms, and then take the
+ * timers that are due. This is a binary heap that grows. A zeroed heap is empty, and a zeroed timer
+ * is not set.
  */
-#ifndef APM2_LIBAPM2_TIMER_HEAP_H
-#define APM2_LIBAPM2_TIMER_HEAP_H
+#ifndef APM2_TIMER_HEAP_H
+#define APM2_TIMER_HEAP_H
 
 #include <stddef.h>
 #include <stdint.h>

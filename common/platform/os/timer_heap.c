@@ -1,4 +1,4 @@
-#include "services/libapm2/base/timer_heap.h"
+#include "common/platform/os/timer_heap.h"
 
 #include <stdbool.h>
 #include <stdlib.h>
