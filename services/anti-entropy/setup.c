@@ -233,7 +233,6 @@ enum apm_err anti_entropy_start(void *state, struct service_env *env)
     struct error_detail detail = {""};
 
     entropy->env = env;
-    observation_writer_init(&entropy->writer);
     enum apm_err err =
         genesis_read(conf_str(env->conf, SETTING_genesis), &entropy->roster.genesis, &detail);
     if (err == APM_OK)

@@ -16,8 +16,7 @@ struct channel {
     int fd;
     pthread_mutex_t mutex; /* guards the rest */
     pthread_cond_t sent;
-    struct to_worker *for_worker, **for_worker_end;
-    struct to_loop *for_loop, **for_loop_end;
+    struct list for_worker, for_loop;
     size_t peer_bytes[VALIDATORS_MAX];
     bool is_closed;
 };
@@ -30,8 +29,6 @@ struct channel *channel_new(void)
         return NULL;
     struct channel *channel = mem_new(1, sizeof(*channel));
     channel->fd = fd;
-    channel->for_worker_end = &channel->for_worker;
-    channel->for_loop_end = &channel->for_loop;
     MUST(pthread_mutex_init(&channel->mutex, NULL) == 0 &&
          pthread_cond_init(&channel->sent, NULL) == 0);
     return channel;
@@ -41,14 +38,10 @@ void channel_destroy(struct channel **channel)
 {
     if (*channel == NULL)
         return;
-    for (struct to_worker *at = (*channel)->for_worker, *next; at != NULL; at = next) {
-        next = at->next;
-        free(at);
-    }
-    for (struct to_loop *at = (*channel)->for_loop, *next; at != NULL; at = next) {
-        next = at->next;
-        free(at);
-    }
+    while ((*channel)->for_worker.first != NULL)
+        free(OWNER_OF(list_take(&(*channel)->for_worker), struct to_worker, link));
+    while ((*channel)->for_loop.first != NULL)
+        free(OWNER_OF(list_take(&(*channel)->for_loop), struct to_loop, link));
     (void)close((*channel)->fd);
     free(*channel);
     *channel = NULL;
@@ -73,22 +66,18 @@ void channel_to_worker(struct channel *channel, const struct to_worker *message)
         struct to_worker *copy = to_worker_copy(message);
         if (is_from_peer)
             channel->peer_bytes[message->peer.peer] += weight_of(&message->peer);
-        *channel->for_worker_end = copy;
-        channel->for_worker_end = &copy->next;
+        list_append(&channel->for_worker, &copy->link);
         pthread_cond_signal(&channel->sent);
     }
     pthread_mutex_unlock(&channel->mutex);
 }
 
-struct to_loop *channel_take_for_loop(struct channel *channel)
+void channel_take_for_loop(struct channel *channel, struct list *messages)
 {
     (void)eventfd_read(channel->fd, &(eventfd_t){0});
     pthread_mutex_lock(&channel->mutex);
-    struct to_loop *all = channel->for_loop;
-    channel->for_loop = NULL;
-    channel->for_loop_end = &channel->for_loop;
+    list_append_all(messages, &channel->for_loop);
     pthread_mutex_unlock(&channel->mutex);
-    return all;
 }
 
 void channel_close(struct channel *channel)
@@ -104,21 +93,17 @@ void channel_to_loop(struct channel *channel, const struct to_loop *message)
     struct to_loop *copy = to_loop_copy(message);
 
     pthread_mutex_lock(&channel->mutex);
-    if (channel->for_loop == NULL)
+    if (channel->for_loop.first == NULL)
         (void)eventfd_write(channel->fd, 1);
-    *channel->for_loop_end = copy;
-    channel->for_loop_end = &copy->next;
+    list_append(&channel->for_loop, &copy->link);
     pthread_mutex_unlock(&channel->mutex);
 }
 
-struct to_worker *channel_take_for_worker(struct channel *channel)
+void channel_take_for_worker(struct channel *channel, struct list *messages)
 {
     pthread_mutex_lock(&channel->mutex);
-    struct to_worker *all = channel->for_worker;
-    channel->for_worker = NULL;
-    channel->for_worker_end = &channel->for_worker;
+    list_append_all(messages, &channel->for_worker);
     pthread_mutex_unlock(&channel->mutex);
-    return all;
 }
 
 void channel_done(struct channel *channel, struct to_worker *message)
@@ -145,7 +130,7 @@ bool channel_wait(struct channel *channel, uint64_t ms)
     const struct timespec until = after(ms);
 
     pthread_mutex_lock(&channel->mutex);
-    if (ms > 0 && channel->for_worker == NULL && !channel->is_closed)
+    if (ms > 0 && channel->for_worker.first == NULL && !channel->is_closed)
         (void)pthread_cond_clockwait(&channel->sent, &channel->mutex, CLOCK_MONOTONIC, &until);
     const bool is_open = !channel->is_closed;
     pthread_mutex_unlock(&channel->mutex);

@@ -21,16 +21,16 @@ void channel_destroy(struct channel **channel);
 int channel_fd(const struct channel *channel);
 /* Drops a peer's message if too many of that peer wait. */
 void channel_to_worker(struct channel *channel, const struct to_worker *message);
-/* Returns all waiting messages as a list, the oldest first. The caller frees each. */
-struct to_loop *channel_take_for_loop(struct channel *channel);
+/* Appends all waiting messages to the list, the oldest first. The caller frees each. */
+void channel_take_for_loop(struct channel *channel, struct list *messages);
 /* Tells the worker to end. */
 void channel_close(struct channel *channel);
 
 /* ---- the worker's end ---- */
 
 void channel_to_loop(struct channel *channel, const struct to_loop *message);
-/* Returns all waiting messages as a list. The caller passes each to channel_done. */
-struct to_worker *channel_take_for_worker(struct channel *channel);
+/* Appends all waiting messages to the list. The caller passes each to channel_done. */
+void channel_take_for_worker(struct channel *channel, struct list *messages);
 void channel_done(struct channel *channel, struct to_worker *message);
 /* Waits at most so long for a message. Returns false once the channel is closed. */
 bool channel_wait(struct channel *channel, uint64_t ms);

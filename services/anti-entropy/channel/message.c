@@ -60,7 +60,7 @@ struct to_worker *to_worker_copy(const struct to_worker *message)
     struct to_worker *copy = mem_new(1, sizeof(*copy) + measured.size);
     move_to_worker(&(struct tail){(uint8_t *)(copy + 1), 0}, &moved);
     *copy = moved;
-    copy->next = NULL;
+    copy->link = (struct list_link){.list = NULL};
     return copy;
 }
 
@@ -120,7 +120,7 @@ struct to_loop *to_loop_copy(const struct to_loop *message)
     struct to_loop *copy = mem_new(1, sizeof(*copy) + measured.size);
     move_to_loop(&(struct tail){(uint8_t *)(copy + 1), 0}, &moved);
     *copy = moved;
-    copy->next = NULL;
+    copy->link = (struct list_link){.list = NULL};
     return copy;
 }
 

@@ -6,6 +6,7 @@
 #ifndef APM2_ANTI_ENTROPY_MESSAGE_H
 #define APM2_ANTI_ENTROPY_MESSAGE_H
 
+#include "common/pure/base/list.h"
 #include "common/pure/observe/space_set.h"
 #include "services/anti-entropy/core/exchange.h"
 
@@ -87,7 +88,7 @@ struct to_worker {
         } written;
         bool is_imported; /* otherwise the chunks have to be sent again */
     };
-    struct to_worker *next; /* in a queue of copies */
+    struct list_link link; /* in a queue of copies */
 };
 
 /* ---- to the event loop ---- */
@@ -159,7 +160,7 @@ struct to_loop {
         } freed;
         struct span import; /* chunk messages, each as a bin */
     };
-    struct to_loop *next; /* in a queue of copies */
+    struct list_link link; /* in a queue of copies */
 };
 
 /* An observe_relay, alone or in a claimed_relay. */

@@ -265,10 +265,12 @@ static void take(struct worker_link *link, const struct to_loop *message)
 static bool on_messages(void *context, short revents)
 {
     struct worker_link *link = context;
+    struct list messages = {NULL, NULL};
 
     (void)revents;
-    for (struct to_loop *at = channel_take_for_loop(link->channel), *next; at != NULL; at = next) {
-        next = at->next;
+    channel_take_for_loop(link->channel, &messages);
+    while (messages.first != NULL) {
+        struct to_loop *at = OWNER_OF(list_take(&messages), struct to_loop, link);
         take(link, at);
         free(at);
     }

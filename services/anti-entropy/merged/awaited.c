@@ -42,10 +42,10 @@ static bool is_awaited(const struct merged_state *state, const struct merge_queu
     uint32_t n_items_left = ITEMS_COMPARED_MAX;
 
     if (!state->slicer.merge.is_lawful && queue->progress.sweep.up_to != 0 && serial > 1 &&
-        backlog_job_touches(queue->first, &awaited->ids, &n_items_left))
+        backlog_job_touches(backlog_first(queue), &awaited->ids, &n_items_left))
         return true;
-    for (const struct merge_job *job = queue->first; job != NULL && job->serial < serial;
-         job = job->next)
+    for (const struct merge_job *job = backlog_first(queue); job != NULL && job->serial < serial;
+         job = backlog_next(job))
         if ((awaited->tenant != 0 && job->tenant == awaited->tenant) ||
             backlog_job_touches(job, &awaited->ids, &n_items_left))
             return true;
@@ -58,9 +58,9 @@ static struct merge_queue *find_queue(struct merged_state *state, const struct m
     const uint64_t now_ms = merged_now_ms(state);
     const bool is_own = feed->author == merged_own_mark(state);
 
-    for (struct merge_queue *queue = feed->jobs.queues; queue != NULL;
-         queue = queue->next_of_feed) {
-        const bool lags = !is_own && now_ms > queue->first->came_ms + PASSING_MS;
+    for (struct merge_queue *queue = backlog_queue_of(feed->jobs.queues.first); queue != NULL;
+         queue = backlog_queue_of(queue->in_feed.next)) {
+        const bool lags = !is_own && now_ms > backlog_first(queue)->came_ms + PASSING_MS;
         const bool takes_long = queue->began_ms != 0 && now_ms > queue->began_ms + PASSING_MS;
         /* Even in a queue that lags, what was shown before must not disappear. */
         if (!is_awaited(state, queue, awaited, lags ? 1 : *awaited->serial))
@@ -81,7 +81,8 @@ static struct merge_queue *find_earliest(struct merged_state *state, const struc
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         struct merge_queue *queue =
             state->feeds[i]->space == space ? find_queue(state, state->feeds[i], awaited) : NULL;
-        if (queue != NULL && (earliest == NULL || queue->first->hlc < earliest->first->hlc))
+        if (queue != NULL &&
+            (earliest == NULL || backlog_first(queue)->hlc < backlog_first(earliest)->hlc))
             earliest = queue;
     }
     return earliest;
@@ -111,15 +112,17 @@ struct tenant_backlog awaited_of_tenant(const struct merged_state *state, struct
 
     for (uint32_t i = 0; i < state->n_feeds; i++) {
         const struct merged_feed *feed = state->feeds[i];
-        for (struct merge_queue *queue = feed->space == mark ? feed->jobs.queues : NULL;
-             queue != NULL; queue = queue->next_of_feed) {
+        for (struct merge_queue *queue =
+                 feed->space == mark ? backlog_queue_of(feed->jobs.queues.first) : NULL;
+             queue != NULL; queue = backlog_queue_of(queue->in_feed.next)) {
             if (queue->tenant != tenant)
                 continue;
             sum.n_items += queue->n_items;
             sum.n_bytes += queue->n_bytes;
             if (feed->author == merged_own_mark(state))
                 sum.accepted_here = queue;
-            if (sum.earliest == NULL || queue->first->hlc < sum.earliest->first->hlc)
+            if (sum.earliest == NULL ||
+                backlog_first(queue)->hlc < backlog_first(sum.earliest)->hlc)
                 sum.earliest = queue;
         }
     }

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "common/pure/base/must.h"
 
 /* Beyond this, only small records stay in memory until their turn. */
 #define HELD_BYTES_MAX (16u * MIB)
@@ -14,40 +13,27 @@
 #define FEED_BEHIND_MAX 4096u
 #define BEHIND_MAX 32768u
 
-static void append_to_turns(struct backlog *backlog, struct merge_queue *queue)
+static struct merge_job *feed_job(const struct list_link *link)
 {
-    queue->next_in_turn = NULL;
-    *(backlog->first != NULL ? &backlog->last->next_in_turn : &backlog->first) = queue;
-    backlog->last = queue;
+    return OWNER_OF(link, struct merge_job, in_feed);
 }
 
-static void take_from_turns(struct backlog *backlog, const struct merge_queue *queue)
+static struct merge_queue *find_queue(const struct feed_jobs *feed, uint64_t tenant)
 {
-    struct merge_queue **link = &backlog->first, *before = NULL;
+    struct merge_queue *queue = backlog_queue_of(feed->queues.first);
 
-    for (; *link != queue; link = &before->next_in_turn)
-        before = *link;
-    *link = queue->next_in_turn;
-    if (backlog->last == queue)
-        backlog->last = before;
+    while (queue != NULL && queue->tenant != tenant)
+        queue = backlog_queue_of(queue->in_feed.next);
+    return queue;
 }
 
-static struct merge_queue **link_to_queue(struct feed_jobs *feed, uint64_t tenant)
+/* Its jobs stay with their feed. */
+static void free_queue(struct merge_queue *queue)
 {
-    struct merge_queue **link = &feed->queues;
-
-    while (*link != NULL && (*link)->tenant != tenant)
-        link = &(*link)->next_of_feed;
-    return link;
-}
-
-static void free_queue(struct backlog *backlog, struct merge_queue **link)
-{
-    struct merge_queue *queue = *link;
-
-    MUST(queue != NULL);
-    take_from_turns(backlog, queue);
-    *link = queue->next_of_feed;
+    while (queue->jobs.first != NULL)
+        (void)list_take(&queue->jobs);
+    list_remove(&queue->in_turn);
+    list_remove(&queue->in_feed);
     queue->feed->n_queues--;
     free(queue);
 }
@@ -55,21 +41,19 @@ static void free_queue(struct backlog *backlog, struct merge_queue **link)
 static void enqueue(struct backlog *backlog, struct feed_jobs *feed, struct merge_job *job)
 {
     const bool has_room = feed->n_queues < FEED_QUEUES_MAX || job->tenant == BACKLOG_OWN_RECORDS ||
-                          *link_to_queue(feed, job->tenant) != NULL;
+                          find_queue(feed, job->tenant) != NULL;
     const uint64_t tenant = has_room ? job->tenant : OTHER_TENANTS;
-    struct merge_queue **link = link_to_queue(feed, tenant);
+    struct merge_queue *queue = find_queue(feed, tenant);
 
-    if (*link == NULL) {
-        *link = mem_new(1, sizeof(**link));
-        (*link)->feed = feed;
-        (*link)->tenant = tenant;
+    if (queue == NULL) {
+        queue = mem_new(1, sizeof(*queue));
+        queue->feed = feed;
+        queue->tenant = tenant;
         feed->n_queues++;
-        append_to_turns(backlog, *link);
+        list_append(&feed->queues, &queue->in_feed);
+        list_append(&backlog->queues, &queue->in_turn);
     }
-    struct merge_queue *queue = *link;
-    job->next = NULL;
-    *(queue->first != NULL ? &queue->last->next : &queue->first) = job;
-    queue->last = job;
+    list_append(&queue->jobs, &job->in_queue);
     queue->n_items += job->n_items;
     queue->n_bytes += job->size;
 }
@@ -84,9 +68,8 @@ void backlog_hold(struct backlog *backlog, struct merge_job *job, struct decoded
 
 static void free_first_job(struct backlog *backlog, struct feed_jobs *feed)
 {
-    struct merge_job *job = feed->first;
+    struct merge_job *job = feed_job(list_take(&feed->all));
 
-    feed->first = job->next_of_feed;
     backlog_hold(backlog, job, NULL);
     free(job);
 }
@@ -94,7 +77,7 @@ static void free_first_job(struct backlog *backlog, struct feed_jobs *feed)
 static void pass_done_jobs(struct backlog *backlog, struct feed_jobs *feed)
 {
     while (feed->first_undone != NULL && feed->first_undone->is_done) {
-        feed->first_undone = feed->first_undone->next_of_feed;
+        feed->first_undone = feed_job(feed->first_undone->in_feed.next);
         feed->n_ahead--;
         if (feed->n_behind == FEED_BEHIND_MAX || backlog->n_behind == BEHIND_MAX) {
             free_first_job(backlog, feed);
@@ -128,8 +111,7 @@ void backlog_add(struct backlog *backlog, struct feed_jobs *feed, const struct m
         backlog_hold(backlog, added, decoded);
     else
         free(decoded);
-    *(feed->first != NULL ? &feed->last->next_of_feed : &feed->first) = added;
-    feed->last = added;
+    list_append(&feed->all, &added->in_feed);
     if (feed->n_ahead++ == 0)
         feed->first_undone = added;
     if (!job->is_done)
@@ -139,35 +121,35 @@ void backlog_add(struct backlog *backlog, struct feed_jobs *feed, const struct m
 
 void backlog_end_turn(struct backlog *backlog, struct merge_queue *queue, uint32_t n_done)
 {
-    for (; n_done > 0; n_done--, queue->first = queue->first->next) {
-        queue->first->is_done = queue->first->is_told = true;
-        queue->n_items -= queue->first->n_items;
-        queue->n_bytes -= queue->first->size;
+    for (; n_done > 0; n_done--) {
+        struct merge_job *job = OWNER_OF(list_take(&queue->jobs), struct merge_job, in_queue);
+        job->is_done = job->is_told = true;
+        queue->n_items -= job->n_items;
+        queue->n_bytes -= job->size;
         queue->began_ms = 0;
-        backlog_hold(backlog, queue->first, NULL);
+        backlog_hold(backlog, job, NULL);
     }
     pass_done_jobs(backlog, queue->feed);
-    if (queue->first == NULL) {
-        free_queue(backlog, link_to_queue(queue->feed, queue->tenant));
-        return;
-    }
-    take_from_turns(backlog, queue);
-    append_to_turns(backlog, queue);
+    if (queue->jobs.first == NULL)
+        free_queue(queue);
+    else
+        list_append(&backlog->queues, &queue->in_turn);
 }
 
 bool backlog_restart(struct backlog *backlog, struct feed_jobs *feed, uint64_t after)
 {
-    const bool has_all =
-        feed->first != NULL && feed->first->seq - 1 <= after && feed->last->seq >= after;
+    const bool has_all = feed->all.first != NULL && feed_job(feed->all.first)->seq - 1 <= after &&
+                         feed_job(feed->all.last)->seq >= after;
 
-    while (feed->queues != NULL)
-        free_queue(backlog, &feed->queues);
-    while (feed->first != NULL && (!has_all || feed->first->seq <= after))
+    while (feed->queues.first != NULL)
+        free_queue(backlog_queue_of(list_take(&feed->queues)));
+    while (feed->all.first != NULL && (!has_all || feed_job(feed->all.first)->seq <= after))
         free_first_job(backlog, feed);
     backlog->n_behind -= feed->n_behind;
     feed->n_behind = feed->n_ahead = 0;
-    feed->first_undone = feed->first;
-    for (struct merge_job *job = feed->first; job != NULL; job = job->next_of_feed) {
+    feed->first_undone = feed_job(feed->all.first);
+    for (struct merge_job *job = feed->first_undone; job != NULL;
+         job = feed_job(job->in_feed.next)) {
         job->serial = job->is_done ? 0 : job->serial;
         job->is_done = false;
         feed->n_ahead++;

@@ -11,13 +11,14 @@
 #ifndef APM2_MERGED_BACKLOG_H
 #define APM2_MERGED_BACKLOG_H
 
+#include "common/pure/base/list.h"
 #include "services/anti-entropy/merged/slice.h"
 
 /* The tenant of the nodes' own records, which are merged once each, and in order. */
 #define BACKLOG_OWN_RECORDS 0u
 
 struct merge_job {
-    struct merge_job *next, *next_of_feed;
+    struct list_link in_queue, in_feed;
     struct decoded_record *decoded; /* NULL: it has to be read again */
     uint64_t seq, tenant, came_ms;
     uint64_t serial; /* grows with each job; 0 if the live state may have shown the record before */
@@ -31,18 +32,18 @@ struct merge_job {
 
 /* Begins as zeros. */
 struct feed_jobs {
-    struct merge_job *first, *last; /* by seq */
+    struct list all; /* by seq */
     struct merge_job *first_undone;
-    struct merge_queue *queues;
+    struct list queues;
     uint32_t n_queues;
     uint32_t n_behind, n_ahead; /* jobs before `first_undone`, and from it on */
 };
 
 struct merge_queue {
-    struct merge_queue *next_in_turn, *next_of_feed;
+    struct list_link in_turn, in_feed;
     struct feed_jobs *feed;
     uint64_t tenant;
-    struct merge_job *first, *last;
+    struct list jobs;
     uint64_t n_items, n_bytes;
     uint64_t began_ms;       /* when the first job had its first slice; 0: not yet */
     uint64_t stuck_until_ms; /* its stored record is damaged */
@@ -51,11 +52,28 @@ struct merge_queue {
 
 /* Begins as zeros. */
 struct backlog {
-    struct merge_queue *first, *last; /* in turn; none is empty */
+    struct list queues; /* in turn; none is empty */
     uint64_t serial;
     size_t n_bytes; /* of decoded records */
     uint32_t n_behind;
 };
+
+/* The jobs of a queue, in their order. NULL: there is no further one. */
+static inline struct merge_job *backlog_first(const struct merge_queue *queue)
+{
+    return OWNER_OF(queue->jobs.first, struct merge_job, in_queue);
+}
+
+static inline struct merge_job *backlog_next(const struct merge_job *job)
+{
+    return OWNER_OF(job->in_queue.next, struct merge_job, in_queue);
+}
+
+/* For a link in a feed's `queues`. */
+static inline struct merge_queue *backlog_queue_of(const struct list_link *link)
+{
+    return OWNER_OF(link, struct merge_queue, in_feed);
+}
 
 /* Takes the record. Of `job` the caller sets seq, tenant, came_ms, serial, is_done and is_told. */
 void backlog_add(struct backlog *backlog, struct feed_jobs *feed, const struct merge_job *job,

@@ -101,7 +101,7 @@ void live_read_page(struct merged_state *state, struct merged_feed *feed)
     struct entry_key key;
 
     key_of_position(&key, feed);
-    if (feed->jobs.first == NULL && cache_get(&state->live, entry_key_span(&key), &position) &&
+    if (feed->jobs.all.first == NULL && cache_get(&state->live, entry_key_span(&key), &position) &&
         position.total >= feed->read)
         take_position(feed, &position); /* its head may have been unreadable at the start */
     struct table_rows rows = merged_records(state, &feed->id, feed->read, feed->size);
@@ -168,11 +168,12 @@ static void reload(struct merged_state *state, const struct merged_feed *feed,
 {
     const struct merge_job *last = job;
 
-    while (last->next != NULL && last->next->seq == last->seq + 1 &&
-           last->seq - job->seq < SLICE_WORK)
-        last = last->next;
+    for (const struct merge_job *next; (next = backlog_next(last)) != NULL &&
+                                       next->seq == last->seq + 1 &&
+                                       last->seq - job->seq < SLICE_WORK;)
+        last = next;
     struct table_rows rows = merged_records(state, &feed->id, job->seq - 1, last->seq);
-    for (uint32_t i = 0; i < rows.n && job != NULL; i++, job = job->next)
+    for (uint32_t i = 0; i < rows.n && job != NULL; i++, job = backlog_next(job))
         backlog_hold(&state->backlog, job, slice_decode(&rows.at[i]));
     table_rows_release(&rows);
 }
@@ -183,10 +184,10 @@ static uint32_t gather(struct merged_state *state, const struct merged_feed *fee
     uint32_t n = 0;
     size_t n_bytes = 0;
 
-    for (struct merge_job *job = queue->first;
+    for (struct merge_job *job = backlog_first(queue);
          job != NULL && n < SLICE_WORK && n_bytes < SLICE_BYTES_MAX &&
-         job->is_told == queue->first->is_told;
-         job = job->next) {
+         job->is_told == backlog_first(queue)->is_told;
+         job = backlog_next(job)) {
         if (job->decoded == NULL) {
             reload(state, feed, job);
             n_bytes += SLICE_BYTES_MAX / 16;
@@ -216,9 +217,9 @@ static void finish_job(struct merged_state *state, struct merged_feed *feed,
 
 uint32_t live_merge_queue(struct merged_state *state, struct merge_queue *queue)
 {
-    struct merged_feed *feed = (void *)((char *)queue->feed - offsetof(struct merged_feed, jobs));
+    struct merged_feed *feed = OWNER_OF(queue->feed, struct merged_feed, jobs);
     UNCLEARED struct decoded_record *records[SLICE_WORK];
-    const struct merge_job *job = queue->first;
+    const struct merge_job *job = backlog_first(queue);
     const uint64_t began_ms = merged_now_ms(state);
     const uint32_t n = gather(state, feed, queue, records);
     const struct merge *merge = begin_slice(state, job->is_told);
@@ -228,7 +229,7 @@ uint32_t live_merge_queue(struct merged_state *state, struct merge_queue *queue)
     if (queue->began_ms == 0)
         queue->began_ms = began_ms;
     const uint32_t n_done = slice_merge(&state->slicer, records, n, &queue->progress);
-    for (uint32_t i = 0; i < n_done; i++, job = job->next)
+    for (uint32_t i = 0; i < n_done; i++, job = backlog_next(job))
         finish_job(state, feed, job);
     backlog_end_turn(&state->backlog, queue, n_done);
     put_position(state, feed);
@@ -275,10 +276,11 @@ bool live_step(struct merged_state *state)
     if (state->merge_ms != 0 && now_ms >= state->merge_ms)
         read_next_feed(state, now_ms);
     state->lag_ms = 0;
-    for (struct merge_queue *queue = state->backlog.first; queue != NULL;
-         queue = queue->next_in_turn) {
-        if (now_ms > queue->first->came_ms + state->lag_ms && !queue->first->is_told)
-            state->lag_ms = now_ms - queue->first->came_ms;
+    for (struct list_link *at = state->backlog.queues.first; at != NULL; at = at->next) {
+        struct merge_queue *queue = OWNER_OF(at, struct merge_queue, in_turn);
+        const struct merge_job *first = backlog_first(queue);
+        if (now_ms > first->came_ms + state->lag_ms && !first->is_told)
+            state->lag_ms = now_ms - first->came_ms;
         if (next == NULL && now_ms >= queue->stuck_until_ms)
             next = queue;
     }

@@ -177,7 +177,7 @@ static enum apm_err keep_pace(struct admission *self)
     struct merge_queue *queue = queued.accepted_here;
     if (queue != NULL && clock_mono_ms() >= queue->stuck_until_ms &&
         (room_of_queue(queue) > ahead_max ||
-         clock_mono_ms() > queue->first->came_ms + AHEAD_MS_MAX)) {
+         clock_mono_ms() > backlog_first(queue)->came_ms + AHEAD_MS_MAX)) {
         /* Other nodes' copies must not fall behind, or each removal is written twice. */
         (void)live_merge_queue(self->state,
                                admitted->n_slices++ % 4 == 0 ? queue : queued.earliest);

@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "common/pure/base/list.h"
 #include "services/anti-entropy/merged/merged.h"
 
 /* What an attempt at a request has led to. */
@@ -16,7 +17,7 @@ enum request_step {
 };
 
 struct request {
-    struct request *next;
+    struct list_link link; /* in one of its tenant's queues */
     uint64_t ticket;
     struct wire_observe_relay relay;
     struct blobs payers;    /* of a report under the rules 5 */

@@ -10,15 +10,11 @@
 /* A turn with more pauses than this is a long read. */
 #define SHORT_TURN_PAUSES_MAX 8u
 
-struct request_list {
-    struct request *first, *last;
-};
-
 struct tenant_requests {
-    struct tenant_requests *next;
+    struct list_link link;
     uint64_t tenant;
     /* New requests alternate with those that are tried again. */
-    struct request_list fresh, unfinished, woken, parked;
+    struct list fresh, unfinished, woken, parked;
     uint32_t next_list;
     uint64_t woken_ms, wake_ms;
     uint64_t rests_until_ms; /* after a long read */
@@ -30,28 +26,14 @@ struct request_turn {
     uint64_t others_ms; /* that other tenants' turns took in these pauses */
 };
 
-static void append(struct request_list *list, struct request *request)
+static struct request *take_first(struct list *list)
 {
-    request->next = NULL;
-    *(list->first != NULL ? &list->last->next : &list->first) = request;
-    list->last = request;
+    return OWNER_OF(list_take(list), struct request, link);
 }
 
-static struct request *take_first(struct request_list *list)
+static struct tenant_requests *tenant_of(const struct list_link *link)
 {
-    struct request *request = list->first;
-
-    list->first = request->next;
-    return request;
-}
-
-static struct tenant_requests **link_to(struct requests *requests, uint64_t tenant)
-{
-    struct tenant_requests **link = &requests->tenants;
-
-    while (*link != NULL && (*link)->tenant != tenant)
-        link = &(*link)->next;
-    return link;
+    return OWNER_OF(link, struct tenant_requests, link);
 }
 
 /* A tenant without requests has not had a turn for longest, so it goes first. It cannot do so twice
@@ -59,15 +41,17 @@ static struct tenant_requests **link_to(struct requests *requests, uint64_t tena
 void requests_add(struct requests *requests, const struct client_request *message)
 {
     struct request *request = request_new(message);
-    struct tenant_requests *own = *link_to(requests, request->relay.tenant);
+    struct tenant_requests *own = tenant_of(requests->tenants.first);
 
+    while (own != NULL && own->tenant != request->relay.tenant)
+        own = tenant_of(own->link.next);
     admit_note_tenant(requests->admitter, request->relay.tenant);
     if (own == NULL) {
         own = mem_new(1, sizeof(*own));
-        *own = (struct tenant_requests){.next = requests->tenants, .tenant = request->relay.tenant};
-        requests->tenants = own;
+        own->tenant = request->relay.tenant;
+        list_prepend(&requests->tenants, &own->link);
     }
-    append(&own->fresh, request);
+    list_append(&own->fresh, &request->link);
 }
 
 static bool is_ready(struct tenant_requests *own, uint64_t now_ms)
@@ -75,8 +59,7 @@ static bool is_ready(struct tenant_requests *own, uint64_t now_ms)
     if (own->is_running || now_ms < own->rests_until_ms)
         return false;
     if (own->woken.first == NULL && own->parked.first != NULL && now_ms >= own->wake_ms) {
-        own->woken = own->parked;
-        own->parked.first = NULL;
+        list_append_all(&own->woken, &own->parked);
         own->woken_ms = now_ms;
     }
     return own->fresh.first != NULL || own->unfinished.first != NULL || own->woken.first != NULL;
@@ -109,7 +92,7 @@ static enum request_step attempt(struct requests *requests, struct tenant_reques
 
 static void take_turn(struct requests *requests, struct tenant_requests *own)
 {
-    struct request_list *const lists[] = {&own->fresh, &own->unfinished, &own->woken}, *list;
+    struct list *const lists[] = {&own->fresh, &own->unfinished, &own->woken}, *list;
 
     do
         list = lists[own->next_list++ % N_ELEMENTS(lists)];
@@ -119,14 +102,12 @@ static void take_turn(struct requests *requests, struct tenant_requests *own)
     if (step == REQUEST_ENDED)
         request_destroy(request);
     else
-        append(step == REQUEST_PARKED ? &own->parked : &own->unfinished, request);
+        list_append(step == REQUEST_PARKED ? &own->parked : &own->unfinished, &request->link);
     /* Pause for as long as the pass took, so that parked requests use at most half of the turns. */
     const uint64_t now_ms = clock_mono_ms();
     if (list == &own->woken)
         own->wake_ms = now_ms + (now_ms - own->woken_ms) + REQUESTS_PARKED_MS;
-    *link_to(requests, own->tenant) = own->next;
-    own->next = NULL;
-    *link_to(requests, own->tenant) = own;
+    list_append(&requests->tenants, &own->link);
 }
 
 /* Forgets the tenants without requests, and returns how many are ready. */
@@ -136,16 +117,16 @@ static uint32_t survey(struct requests *requests, struct tenant_requests **ret_f
     uint32_t n = 0;
 
     requests->has_parked = false;
-    for (struct tenant_requests **link = &requests->tenants, *at; (at = *link) != NULL;) {
+    for (struct tenant_requests *at = tenant_of(requests->tenants.first), *next; at != NULL;
+         at = next) {
+        next = tenant_of(at->link.next);
         const bool is_due = is_ready(at, now_ms);
         const bool waits = at->parked.first != NULL || now_ms < at->rests_until_ms;
         if (is_due && n++ == 0)
             *ret_first = at;
         requests->has_parked |= waits;
-        if (is_due || waits || at->is_running) {
-            link = &at->next;
-        } else {
-            *link = at->next;
+        if (!is_due && !waits && !at->is_running) {
+            list_remove(&at->link);
             free(at);
         }
     }
@@ -170,14 +151,12 @@ void requests_serve(struct requests *requests)
 
 void requests_release(struct requests *requests)
 {
-    while (requests->tenants != NULL) {
-        struct tenant_requests *own = requests->tenants;
-        struct request_list *const lists[] = {&own->fresh, &own->unfinished, &own->woken,
-                                              &own->parked};
+    while (requests->tenants.first != NULL) {
+        struct tenant_requests *own = tenant_of(list_take(&requests->tenants));
+        struct list *const lists[] = {&own->fresh, &own->unfinished, &own->woken, &own->parked};
         for (size_t i = 0; i < N_ELEMENTS(lists); i++)
             while (lists[i]->first != NULL)
                 request_destroy(take_first(lists[i]));
-        requests->tenants = own->next;
         free(own);
     }
 }

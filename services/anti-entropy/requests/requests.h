@@ -18,10 +18,10 @@ struct requests {
     struct admitter *admitter;
     struct queries *queries;
 
-    struct tenant_requests *tenants; /* in turn */
-    struct request_turn *turn;       /* the innermost one; NULL: none */
-    uint32_t n_running;              /* more than one between the pages of a long read */
-    bool has_ready, has_parked;      /* after requests_serve */
+    struct list tenants;        /* in turn */
+    struct request_turn *turn;  /* the innermost one; NULL: none */
+    uint32_t n_running;         /* more than one between the pages of a long read */
+    bool has_ready, has_parked; /* after requests_serve */
 };
 
 void requests_add(struct requests *requests, const struct client_request *message);

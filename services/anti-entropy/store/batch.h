@@ -9,6 +9,7 @@
 #define APM2_ANTI_ENTROPY_BATCH_H
 
 #include "common/platform/os/buf.h"
+#include "common/pure/base/list.h"
 #include "services/anti-entropy/core/feeds.h"
 
 enum batch_kind {
@@ -35,10 +36,10 @@ struct batch {
     uint64_t first_arrival; /* set by the store, once */
     void (*done)(void *context, struct batch *batch);
     void *context;
-    struct put *puts; /* writers that wait for an answer; NULL for a chunk */
+    struct list puts; /* writers that wait for an answer; none for a chunk */
     uint32_t n_puts;
-    bool is_unasked; /* the database has yet to say what its puts replace */
-    struct batch *next;
+    bool is_unasked;       /* the database has yet to say what its puts replace */
+    struct list_link link; /* in the store's queue */
 };
 
 struct batch *batch_new(struct feed *feed);

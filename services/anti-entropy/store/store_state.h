@@ -56,8 +56,7 @@ struct feed_store {
     struct db *writer;
     struct db *reader;
 
-    struct batch *queue; /* oldest first; the first n_sent of them are in flight */
-    struct batch **queue_end;
+    struct list queue; /* of batches, oldest first; the first n_sent of them are in flight */
     uint32_t n_sent;
     size_t queue_bytes;
     uint64_t next_arrival;  /* of the next batch */

@@ -14,7 +14,6 @@
 
 void write_init(struct feed_store *store)
 {
-    store->queue_end = &store->queue;
     db_array_init(&store->seqs, DB_OF_U64);
     db_array_init(&store->kinds, DB_OF_TEXT);
     db_array_init(&store->keys, DB_OF_TEXT);
@@ -43,19 +42,15 @@ static void each_array(struct feed_store *store, void (*visit)(struct db_array *
 
 static struct batch *take_first(struct feed_store *store)
 {
-    struct batch *batch = store->queue;
+    struct batch *batch = OWNER_OF(list_take(&store->queue), struct batch, link);
 
-    store->queue = batch->next;
-    if (store->queue == NULL)
-        store->queue_end = &store->queue;
     store->queue_bytes -= batch->records.size;
-    batch->next = NULL;
     return batch;
 }
 
 void write_release(struct feed_store *store)
 {
-    while (store->queue != NULL) {
+    while (store->queue.first != NULL) {
         struct batch *batch = take_first(store);
         batch_destroy(&batch);
     }
@@ -249,7 +244,7 @@ static void put_batch(struct feed_store *store, struct batch *batch, struct db_p
 
 void write_resume(struct feed_store *store)
 {
-    if (store->queue == NULL || store->n_sent > 0 || store->group.failure != APM_OK ||
+    if (store->queue.first == NULL || store->n_sent > 0 || store->group.failure != APM_OK ||
         !store->is_loaded || !db_is_up(store->writer))
         return;
     struct db_param epoch = db_u64(db_fence_epoch(store->writer));
@@ -257,10 +252,9 @@ void write_resume(struct feed_store *store)
     store->is_fence_held = false;
     db_begin(store->writer);
     db_run(store->writer, &(struct db_call){STORE_HOLD_FENCE, 1, &epoch, on_fence, store});
-    for (struct batch *batch = store->queue; batch != NULL && n < BATCHES_PER_WRITE; n++) {
-        put_batch(store, batch, epoch);
-        batch = batch->next;
-    }
+    for (struct list_link *at = store->queue.first; at != NULL && n < BATCHES_PER_WRITE;
+         at = at->next, n++)
+        put_batch(store, OWNER_OF(at, struct batch, link), epoch);
     store->n_sent = n;
     db_commit(store->writer, on_commit, store);
 }
@@ -272,7 +266,7 @@ bool feed_store_has_room(const struct feed_store *store)
 
 bool feed_store_is_idle(const struct feed_store *store)
 {
-    return store->queue == NULL;
+    return store->queue.first == NULL;
 }
 
 void feed_store_put(struct feed_store *store, struct batch *batch)
@@ -281,8 +275,7 @@ void feed_store_put(struct feed_store *store, struct batch *batch)
          batch->n <= CHUNK_RECORDS_MAX);
     batch->first_arrival = store->next_arrival;
     store->next_arrival += batch->n + (batch->kind == BATCH_GAP);
-    *store->queue_end = batch;
-    store->queue_end = &batch->next;
+    list_append(&store->queue, &batch->link);
     store->queue_bytes += batch->records.size;
     write_resume(store);
 }

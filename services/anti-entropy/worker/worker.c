@@ -46,31 +46,32 @@ static bool is_urgent(enum to_worker_kind kind)
            kind == TO_WORKER_RETIRED;
 }
 
+static struct to_worker *next_message(struct list *messages)
+{
+    return OWNER_OF(list_take(messages), struct to_worker, link);
+}
+
 static void take_urgent(struct worker *worker)
 {
-    for (struct to_worker *at = channel_take_for_worker(worker->channel), *next; at != NULL;
-         at = next) {
-        next = at->next;
-        at->next = NULL;
-        if (is_urgent(at->kind)) {
+    struct list messages = {NULL, NULL};
+
+    channel_take_for_worker(worker->channel, &messages);
+    for (struct to_worker *at; (at = next_message(&messages)) != NULL;) {
+        if (is_urgent(at->kind))
             take(worker, at);
-        } else {
-            *worker->deferred_end = at;
-            worker->deferred_end = &at->next;
-        }
+        else
+            list_append(&worker->deferred, &at->link);
     }
 }
 
+/* What is deferred meanwhile waits for the next turn. */
 static void take_deferred(struct worker *worker)
 {
-    struct to_worker *at = worker->deferred;
+    struct list messages = {NULL, NULL};
 
-    worker->deferred = NULL;
-    worker->deferred_end = &worker->deferred;
-    for (struct to_worker *next; at != NULL; at = next) {
-        next = at->next;
-        take(worker, at);
-    }
+    list_append_all(&messages, &worker->deferred);
+    while (messages.first != NULL)
+        take(worker, next_message(&messages));
 }
 
 /* ---- the host of the merged state ---- */
@@ -141,7 +142,7 @@ static uint64_t next_turn_ms(const struct worker *worker, uint64_t wait_ms)
     const bool is_pruning = worker->pruner.due_ms < clock_mono_ms() + wait_ms &&
                             worker->pruner.pruned_ms + 1000 > clock_mono_ms();
 
-    if (worker->requests.has_ready || worker->deferred != NULL ||
+    if (worker->requests.has_ready || worker->deferred.first != NULL ||
         (state->is_loaded && state->merge_ms == 1))
         return 0;
     if (wait_ms <= REQUESTS_PARKED_MS)
@@ -190,7 +191,6 @@ struct worker *worker_new(struct channel *channel, const char *conninfo, const c
     worker->channel = channel;
     worker->conninfo = mem_strdup(conninfo);
     worker->program = mem_printf("apm2-anti-entropy/%s", node);
-    worker->deferred_end = &worker->deferred;
     merger_init(&worker->merger,
                 (struct merged_host){worker, emit, now_ms, wall_ms, pause_work, on_changed});
     worker->importer = (struct importer){.state = state, .follower = follower};
@@ -211,10 +211,8 @@ void worker_destroy(struct worker **worker)
 {
     struct worker *self = *worker;
 
-    for (struct to_worker *at = self->deferred, *next; at != NULL; at = next) {
-        next = at->next;
-        channel_done(self->channel, at);
-    }
+    while (self->deferred.first != NULL)
+        channel_done(self->channel, next_message(&self->deferred));
     requests_release(&self->requests);
     watch_release(&self->queries.changes);
     merger_release(&self->merger);

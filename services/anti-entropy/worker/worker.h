@@ -18,8 +18,8 @@ struct worker {
     struct channel *channel;
 
     char *conninfo, *program;
-    uint64_t connect_ms;                        /* the next attempt is not before then */
-    struct to_worker *deferred, **deferred_end; /* messages that must not interrupt long work */
+    uint64_t connect_ms;  /* the next attempt is not before then */
+    struct list deferred; /* messages that must not interrupt long work */
     struct merger merger;
     struct importer importer;
     struct feed_pruner pruner;

@@ -14,18 +14,15 @@
 /* A record's author, numbers and hashes. */
 #define RECORD_FIELDS_BYTES_MAX 192u
 
-void observation_writer_init(struct observation_writer *writer)
+static struct put *put_of(const struct list_link *link)
 {
-    writer->queue_end = &writer->queue;
+    return OWNER_OF(link, struct put, link);
 }
 
 void observation_writer_release(struct observation_writer *writer)
 {
-    while (writer->queue != NULL) {
-        struct put *put = writer->queue;
-        writer->queue = put->next;
-        free(put);
-    }
+    while (writer->queue.first != NULL)
+        free(put_of(list_take(&writer->queue)));
 }
 
 /* ---- answers ---- */
@@ -95,29 +92,20 @@ static struct put *put_new(const struct asker *asker, const struct wire_observe_
 
 static void enqueue(struct observation_writer *writer, struct put *put)
 {
-    put->next = NULL;
-    *writer->queue_end = put;
-    writer->queue_end = &put->next;
+    list_append(&writer->queue, &put->link);
     struct observation_load *load = &writer->loads[feed_share_of(put->what.space)];
     load->n++;
     load->bytes += put->size;
     writer->n++;
 }
 
-/* Takes out the observation that *link points to. */
-static struct put *dequeue(struct observation_writer *writer, struct put **link)
+static void dequeue(struct observation_writer *writer, struct put *put)
 {
-    struct put *put = *link;
-
-    *link = put->next;
-    if (writer->queue_end == &put->next)
-        writer->queue_end = link;
+    list_remove(&put->link);
     struct observation_load *load = &writer->loads[feed_share_of(put->what.space)];
     load->n--;
     load->bytes -= put->size;
     writer->n--;
-    put->next = NULL;
-    return put;
 }
 
 /* ---- once: does it stand already? ---- */
@@ -129,25 +117,25 @@ struct look {
     uint64_t seq; /* found; 0: not */
 };
 
-static struct put **find_looking(struct observation_writer *writer, const struct asker *asker)
+static struct put *find_looking(struct observation_writer *writer, const struct asker *asker)
 {
-    for (struct put **link = &writer->queue; *link != NULL; link = &(*link)->next)
-        if ((*link)->is_looking && (*link)->asker.request == asker->request &&
-            span_eq(span_of((*link)->asker.route, (*link)->asker.route_size),
+    for (struct put *put = put_of(writer->queue.first); put != NULL; put = put_of(put->link.next))
+        if (put->is_looking && put->asker.request == asker->request &&
+            span_eq(span_of(put->asker.route, put->asker.route_size),
                     span_of(asker->route, asker->route_size)))
-            return link;
+            return put;
     return NULL;
 }
 
 static void on_found(void *context, const struct store_record *row)
 {
     struct look *look = context;
-    struct put **link = find_looking(look->writer, &look->asker);
+    const struct put *put = find_looking(look->writer, &look->asker);
     struct wire_feed_record record;
 
-    if (link == NULL || wire_decode_as(WIRE_feed_record, row->record, &record) != WIRE_OK)
+    if (put == NULL || wire_decode_as(WIRE_feed_record, row->record, &record) != WIRE_OK)
         return;
-    const struct wire_observe_put *what = &(*link)->what;
+    const struct wire_observe_put *what = &put->what;
     if (span_eq(record.payload, what->payload) && hash_eq(&record.schema, &what->schema)) {
         look->feed = row->feed;
         look->seq = row->seq;
@@ -158,13 +146,13 @@ static void on_looked(void *context, enum apm_err err, uint32_t n)
 {
     struct look *look = context;
     struct observation_writer *writer = look->writer;
-    struct put **link = find_looking(writer, &look->asker);
+    struct put *put = find_looking(writer, &look->asker);
 
     (void)n;
-    if (link != NULL && err == APM_OK && look->seq == 0) {
-        (*link)->is_looking = false; /* the store does not have it: it is written like any other */
-    } else if (link != NULL) {
-        struct put *put = dequeue(writer, link);
+    if (put != NULL && err == APM_OK && look->seq == 0) {
+        put->is_looking = false; /* the store does not have it: it is written like any other */
+    } else if (put != NULL) {
+        dequeue(writer, put);
         unreserve(writer, put);
         if (err == APM_OK)
             reply(look->writer, &put->asker, APM_OK,
@@ -194,9 +182,9 @@ static enum apm_err look_up(struct observation_writer *writer, struct put *put)
     return err;
 }
 
-static bool is_among(const struct put *put, const struct wire_observe_put *what)
+static bool is_among(const struct list *puts, const struct wire_observe_put *what)
 {
-    for (; put != NULL; put = put->next)
+    for (const struct put *put = put_of(puts->first); put != NULL; put = put_of(put->link.next))
         if (span_eq(put->what.key, what->key) && span_eq(put->what.kind, what->kind) &&
             span_eq(put->what.space, what->space))
             return true;
@@ -209,8 +197,8 @@ static bool is_under_way(const struct observation_writer *writer,
 {
     const struct feed *own = feeds_own(&writer->replicator->exchange.feeds, what->space);
 
-    return is_among(writer->queue, what) ||
-           (own != NULL && own->moving != NULL && is_among(own->moving->puts, what));
+    return is_among(&writer->queue, what) ||
+           (own != NULL && own->moving != NULL && is_among(&own->moving->puts, what));
 }
 
 /* ---- taking ---- */
@@ -273,7 +261,8 @@ static const struct put *predecessor(const struct batch *batch, const struct put
 {
     const struct put *found = NULL;
 
-    for (const struct put *other = batch->puts; other != put; other = other->next)
+    for (const struct put *other = put_of(batch->puts.first); other != put;
+         other = put_of(other->link.next))
         if (span_eq(other->what.key, put->what.key) && span_eq(other->what.kind, put->what.kind))
             found = other;
     return found;
@@ -356,30 +345,27 @@ static void sign_head(struct observation_writer *writer, struct batch *batch)
 static void gather(struct observation_writer *writer, struct batch *batch)
 {
     const struct feed_name name = feed_name_of(batch->feed);
-    struct put **link = &writer->queue;
-    struct put **end = &batch->puts;
     size_t size = 0;
 
-    while (*link != NULL && batch->n_puts < CHUNK_RECORDS_MAX) {
-        if ((*link)->is_looking || !span_eq((*link)->what.space, name.space)) {
-            link = &(*link)->next;
+    for (struct put *put = put_of(writer->queue.first), *next;
+         put != NULL && batch->n_puts < CHUNK_RECORDS_MAX; put = next) {
+        next = put_of(put->link.next);
+        if (put->is_looking || !span_eq(put->what.space, name.space))
             continue;
-        }
-        const struct wire_feed_record record = draft(&name, *link);
+        const struct wire_feed_record record = draft(&name, put);
         size += wire_encoded_max(WIRE_feed_record, &record);
         if (batch->n_puts > 0 && size > CHUNK_BYTES_MAX)
             return;
-        *end = dequeue(writer, link);
-        end = &(*end)->next;
+        dequeue(writer, put);
+        list_append(&batch->puts, &put->link);
         batch->n_puts++;
     }
 }
 
 static void answer_all(struct observation_writer *writer, struct batch *batch)
 {
-    while (batch->puts != NULL) {
-        struct put *put = batch->puts;
-        batch->puts = put->next;
+    while (batch->puts.first != NULL) {
+        struct put *put = put_of(list_take(&batch->puts));
         reply(writer, &put->asker, APM_OK,
               &(struct wire_observe_put_reply){.feed = batch->feed->id, .seq = put->seq});
         free(put);
@@ -399,11 +385,8 @@ static void on_done(void *context, struct batch *batch)
 /* Meanwhile the feed was sealed or found forked (core/believe.c): they go into the next one. */
 static void give_back(struct observation_writer *writer, struct batch *batch)
 {
-    while (batch->puts != NULL) {
-        struct put *put = batch->puts;
-        batch->puts = put->next;
-        enqueue(writer, put);
-    }
+    while (batch->puts.first != NULL)
+        enqueue(writer, put_of(list_take(&batch->puts)));
     batch->feed->moving = NULL;
     batch_destroy(&batch);
 }
@@ -418,8 +401,8 @@ static void finish(struct observation_writer *writer, struct batch *batch,
         give_back(writer, batch);
         return;
     }
-    for (struct put **link = &batch->puts; *link != NULL;) {
-        struct put *put = *link;
+    for (struct put *put = put_of(batch->puts.first), *next; put != NULL; put = next) {
+        next = put_of(put->link.next);
         const struct put *before = is_replacing(put) ? predecessor(batch, put) : NULL;
         const struct store_winner none = {.place = 0};
         const bool is_rivalled = has_rival(put);
@@ -431,14 +414,13 @@ static void finish(struct observation_writer *writer, struct batch *batch,
         /* With a slow clock, a second value of once: would pass for the first. */
         if (!is_replacing(put) && rival.place != 0 && rival.place >= stamp(writer, batch) &&
             rival.content != mark_of(put->what.payload)) {
-            *link = put->next;
+            list_remove(&put->link);
             refuse(writer, &put->asker, APM_ERR_ALREADY_SET,
                    "another value was set first, and stays; this node's clock is behind its stamp");
             free(put);
             continue;
         }
         add_record(writer, batch, put, is_replacing(put) ? &rival : &none);
-        link = &put->next;
     }
     if (batch->n == 0) {
         give_back(writer, batch);
@@ -474,7 +456,8 @@ static void look(struct observation_writer *writer, struct batch *batch)
     UNCLEARED struct wire_feed_record records[CHUNK_RECORDS_MAX];
     uint32_t n = 0;
 
-    for (const struct put *put = batch->puts; put != NULL; put = put->next)
+    for (const struct put *put = put_of(batch->puts.first); put != NULL;
+         put = put_of(put->link.next))
         if (has_rival(put))
             records[n++] = draft(&name, put);
     if (n == 0) {
@@ -517,7 +500,7 @@ static void look_again(struct observation_writer *writer)
 /* The first observation of each namespace whose feed has no batch under way starts one. */
 void observation_writer_turn(struct observation_writer *writer)
 {
-    struct put *put = writer->queue;
+    struct put *put = put_of(writer->queue.first);
 
     look_again(writer);
     while (put != NULL && feed_store_has_room(writer->store) &&
@@ -526,19 +509,16 @@ void observation_writer_turn(struct observation_writer *writer)
                                             : own_feed(&writer->replicator->exchange.feeds,
                                                        writer->roster, put->what.space);
         if (!put->is_looking && feed == NULL) {
-            struct put **link = &writer->queue;
-            while (*link != put)
-                link = &(*link)->next;
-            (void)dequeue(writer, link);
+            dequeue(writer, put);
             unreserve(writer, put);
             refuse(writer, &put->asker, APM_ERR_TOO_LARGE, "this node has too many namespaces");
             free(put);
-            put = writer->queue;
+            put = put_of(writer->queue.first);
         } else if (feed != NULL && feed->moving == NULL) {
             start_batch(writer, feed);
-            put = writer->queue; /* the queue has changed */
+            put = put_of(writer->queue.first); /* the queue has changed */
         } else {
-            put = put->next;
+            put = put_of(put->link.next);
         }
     }
 }

@@ -10,6 +10,7 @@
 #define APM2_OBSERVATION_WRITER_H
 
 #include "common/platform/os/explain.h"
+#include "common/pure/base/list.h"
 #include "common/pure/feed/feed_share.h"
 #include "common/pure/wire/wire.h"
 #include "services/anti-entropy/replication/replicator.h"
@@ -36,7 +37,7 @@ struct put {
     struct hash id;  /* likewise */
     uint64_t place;  /* likewise: among the versions of its value */
     struct wire_observe_put what;
-    struct put *next;
+    struct list_link link; /* in the writer's queue, or in its batch */
     size_t size;
     uint8_t bytes[]; /* what `what` borrows from */
 };
@@ -54,8 +55,7 @@ struct observation_writer {
                     const struct wire_observe_put_reply *reply);
     void *context;
 
-    struct put *queue; /* oldest first */
-    struct put **queue_end;
+    struct list queue; /* of puts, the oldest first */
     uint32_t n;
     struct observation_load {
         uint32_t n;
@@ -66,7 +66,6 @@ struct observation_writer {
     uint32_t n_unasked;           /* of these, the database was not asked yet */
 };
 
-void observation_writer_init(struct observation_writer *writer);
 void observation_writer_release(struct observation_writer *writer);
 
 /* Answers now when it is refused. */

@@ -19,14 +19,24 @@ static void add(uint64_t seq, uint64_t tenant, size_t size)
                 decoded);
 }
 
+static struct merge_queue *queue_of(const struct list_link *link)
+{
+    return OWNER_OF(link, struct merge_queue, in_turn);
+}
+
+static struct merge_job *job_of(const struct list_link *link)
+{
+    return OWNER_OF(link, struct merge_job, in_feed);
+}
+
 /* The numbers of the records as digits, one for each turn. */
 static uint64_t take_turns(uint32_t n)
 {
     uint64_t order = 0;
 
-    for (; n > 0 && backlog.first != NULL; n--) {
-        order = 10 * order + backlog.first->first->seq;
-        backlog_end_turn(&backlog, backlog.first, 1);
+    for (; n > 0 && backlog.queues.first != NULL; n--) {
+        order = 10 * order + backlog_first(queue_of(backlog.queues.first))->seq;
+        backlog_end_turn(&backlog, queue_of(backlog.queues.first), 1);
     }
     return order;
 }
@@ -34,7 +44,7 @@ static uint64_t take_turns(uint32_t n)
 static void drop_all(void)
 {
     backlog_drop_feed(&backlog, &feed);
-    ck_assert(backlog.first == NULL && backlog.n_bytes == 0 && backlog.n_behind == 0);
+    ck_assert(backlog.queues.first == NULL && backlog.n_bytes == 0 && backlog.n_behind == 0);
 }
 
 START_TEST(tenants_take_turns_and_an_anchor_leaves_the_later_records)
@@ -44,12 +54,12 @@ START_TEST(tenants_take_turns_and_an_anchor_leaves_the_later_records)
     ck_assert_uint_eq(take_turns(3), 152);
     ck_assert_uint_eq(feed.first_undone->seq, 3);
     ck_assert(backlog_restart(&backlog, &feed, 1));
-    const struct merge_job *again = backlog.first->first;
+    const struct merge_job *again = backlog_first(queue_of(backlog.queues.first));
     ck_assert(again->is_told && again->serial == 0 && again->decoded == NULL);
-    ck_assert(!again->next->is_told && again->next->serial == 3);
+    ck_assert(!backlog_next(again)->is_told && backlog_next(again)->serial == 3);
     ck_assert_uint_eq(take_turns(9), 25364);
     ck_assert_ptr_null(feed.first_undone);
-    ck_assert(!backlog_restart(&backlog, &feed, _i == 0 ? 0 : 7) && backlog.first == NULL);
+    ck_assert(!backlog_restart(&backlog, &feed, _i == 0 ? 0 : 7) && backlog.queues.first == NULL);
 }
 END_TEST
 
@@ -59,9 +69,11 @@ START_TEST(memory_is_bounded)
         add(seq, seq, MIB);
     ck_assert(backlog.n_bytes <= 17u * MIB && feed.n_queues <= 1025);
     add(5001, BACKLOG_OWN_RECORDS, 100);
-    ck_assert(backlog.last->tenant == BACKLOG_OWN_RECORDS && feed.last->decoded != NULL);
+    ck_assert(queue_of(backlog.queues.last)->tenant == BACKLOG_OWN_RECORDS &&
+              job_of(feed.all.last)->decoded != NULL);
     (void)take_turns(5001);
-    ck_assert(backlog.first == NULL && feed.first->seq > 1 && feed.last->seq == 5001);
+    ck_assert(backlog.queues.first == NULL && job_of(feed.all.first)->seq > 1 &&
+              job_of(feed.all.last)->seq == 5001);
 }
 END_TEST
 
@@ -77,7 +89,8 @@ START_TEST(a_read_waits_only_for_its_own_ids)
     const struct span id = log_text(reads[_i].id);
 
     add(1, 1, 100);
-    ck_assert(backlog_job_touches(feed.first, &(struct id_range){id, id, reads[_i].is_prefix},
+    ck_assert(backlog_job_touches(job_of(feed.all.first),
+                                  &(struct id_range){id, id, reads[_i].is_prefix},
                                   &(uint32_t){0}) == reads[_i].touches);
 }
 END_TEST
@@ -96,11 +109,11 @@ START_TEST(a_read_passes_a_report_whose_ids_only_surround_its_own)
                                   &(struct wire_reported){.id = log_text(i == 0 ? "b/2" : "b/5")},
                                   bytes[i], 32));
     add(1, 1, 100);
-    feed.first->n_items = 2;
-    feed.first->decoded->carried.report.items = (struct blobs){.n = 2, .items = items};
-    ck_assert(!backlog_job_touches(feed.first, &between, &n_left));
-    ck_assert(backlog_job_touches(feed.first, &last, &n_left));
-    ck_assert(backlog_job_touches(feed.first, &between, &n_left));
+    job_of(feed.all.first)->n_items = 2;
+    job_of(feed.all.first)->decoded->carried.report.items = (struct blobs){.n = 2, .items = items};
+    ck_assert(!backlog_job_touches(job_of(feed.all.first), &between, &n_left));
+    ck_assert(backlog_job_touches(job_of(feed.all.first), &last, &n_left));
+    ck_assert(backlog_job_touches(job_of(feed.all.first), &between, &n_left));
 }
 END_TEST
 
