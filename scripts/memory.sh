@@ -7,14 +7,12 @@
 #   begin_memory             after begin_stages, and before anything is built
 #   recall_stages            after the build: the stages that have passed will not run
 #   print_status NAME...
-#   write_record NAME...     after find_inputs: puts their passes into the file that git keeps
 #
 # A pass is stored under a digest of the stage's functions and of its inputs' contents, so neither
 # the commit nor the checkout's path matters. A stage that skipped a test has not passed.
 # shellcheck disable=SC2034,SC2154 # stages.sh shares these variables
 
 memory=$(realpath -m "${CAMPAIGN_MEMORY:-$root/build/test-memory}")
-record=tests/passes.txt
 declare -A inputs_of tests_of memory_of passes_of times_of
 
 inputs() {
@@ -65,20 +63,7 @@ find_inputs() {
     scripts/inputs "${definitions[@]}"
 }
 
-# A stage that has been started here on the same inputs has a folder, so its failure outweighs the
-# recorded pass.
-read_record() {
-    local name key result
-    [[ -e $record ]] || return 0
-    while read -r name key result; do
-        [[ $name != '#'* && $key =~ ^[0-9a-f]+$ && ! -e $memory/$name/$key ]] || continue
-        mkdir -p "$memory/$name/$key"
-        echo "$result" >"$memory/$name/$key/result"
-    done <"$record"
-}
-
 begin_memory() {
-    read_record
     APM2_TEST_KEYS=$results/keys
     export APM2_TEST_KEYS
     mkdir "$APM2_TEST_KEYS"
@@ -169,21 +154,6 @@ print_status() {
             printf '%-16s has not passed\n' "$name"
         fi
     done
-}
-
-write_record() {
-    local name file
-    {
-        echo "# Written by scripts/campaign --record. A row has a part, the digest of its inputs,"
-        echo "# the tests that passed, failed, were skipped and were repeated, and the seconds of"
-        echo "# wall and CPU time."
-        for name in "$@"; do
-            file=$(usual_result "$name")
-            [[ ! -s $file ]] ||
-                printf '%-16s %s %s\n' "$name" "$(basename "${file%/*}")" "$(<"$file")"
-        done
-    } >"$record"
-    echo "$me: $record has the passes of $(grep -cv '^#' "$record") parts"
 }
 
 # print_what_has_not_run NAME...: after find_inputs. Fails if one of them has not passed.

@@ -72,39 +72,12 @@ class Memory(CampaignTest):
         self.probe(0, "a")
         self.probe(0, "")
 
-    def move_to_another_machine(self):
-        shutil.rmtree(self.dir / "build/test-memory")
-
-    def test_recorded_passes_count_on_another_machine_for_the_same_inputs(self):
-        self.edit("tests/data")
-        self.define("inputs a .", "inputs b tests/data", a=PASS, b=PASS, c="as_one_test false")
-        self.probe(1, "abc")
-        self.assertIn("passes of 2 parts", self.probe(0, "", "--record"))
-        self.move_to_another_machine()
-        self.assertRegex(self.probe(1, "", "--status"), r"1 of 3 parts have not run.*\n +c\n")
-        self.probe(0, "", "a", "b")
-        self.move_to_another_machine()
-        self.probe(0, "b", "--again", "b")
-        self.move_to_another_machine()
-        self.edit("other")
-        self.assertIn("passes of 1 parts", self.probe(0, "", "--record"))
-        self.probe(0, "a", "a", "b")
-
-    def test_a_failure_outweighs_a_recorded_pass(self):
+    def test_a_failure_takes_back_an_earlier_pass(self):
         self.edit("tests/data")
         self.define(a="as_one_test mkdir build/once")
         self.probe(0, "a")
-        self.probe(0, "", "--record")
-        self.move_to_another_machine()
         self.probe(1, "a", "--again")
         self.probe(1, "", "--status")
-        self.assertIn("passes of 0 parts", self.probe(0, "", "--record"))
-
-    def test_a_pass_with_another_size_is_not_recorded(self):
-        self.edit("tests/data")
-        self.define(a='as_one_test test "${SIZE:-5}" -lt 9')
-        self.probe(0, "a", SIZE="1")
-        self.assertIn("passes of 0 parts", self.probe(0, "", "--record", SIZE="1"))
 
     def test_an_input_that_does_not_exist_is_refused(self):
         self.define("inputs a tests/misspelt", a=PASS)
