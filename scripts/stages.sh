@@ -37,6 +37,7 @@ cd "$root" || exit
 shopt -s inherit_errexit
 
 all_stages=()
+allows_skips=true # a caller may turn it off; a stage then fails if it skips a test
 declare -A minutes_of kind_of
 declare -A passes_of times_of # where memory.sh keeps a stage's progress and times
 
@@ -227,6 +228,10 @@ run_stage() {
         sed -nE "s/$COUNT_LINE/\\1 \\2 \\4/p" | tail -n 1)
     if ((status == 0 && passed + failed + skipped == 0)); then
         echo "$me: $name ran no test"
+        status=1
+    fi
+    if ((skipped > 0)) && ! $allows_skips; then
+        echo "$me: $name skipped $skipped tests, and this run allows none"
         status=1
     fi
     # A stage can fail without a failed test: it does not build, hangs, or leaves a process behind.

@@ -1,6 +1,8 @@
 """The verdicts of scripts/stages.sh and scripts/slices.sh, with planted stages."""
 
-from tree import STALL, CampaignTest
+import re
+
+from tree import ROOT, STALL, CampaignTest
 
 PASSED = "echo '100%: Checks: 2, Failures: 0, Errors: 0'"
 LATE = "echo 'a.c:1:E:s:t:0: (after this point) Test timeout expired'"
@@ -20,6 +22,35 @@ class Stages(CampaignTest):
             d="{ echo '0 passed, 1 failed'; echo '1 passed, 0 failed'; } | add_up_counts",
         )
         self.assertRegex(self.probe(1, "abcd"), r"passed, 4 failed\n$")
+
+    def test_a_strict_run_fails_a_part_that_skips_and_trusts_no_earlier_pass(self):
+        self.write("tests/data", "")
+        self.define(a="echo '3 passed, 0 failed, 1 skipped'", b="as_one_test true")
+        self.probe(0, "ab")
+        output = self.probe(1, "ab", "--strict")
+        self.assertRegex(output, r"FAILED: a;.*\n.*\n4 passed, 1 failed, 1 skipped\n$")
+        self.probe(0, "b", "--strict", "b")
+
+    def test_the_list_has_every_part_of_the_gate_and_no_other(self):
+        self.define("extra=(b)", a="false", b="false", c="false")
+        self.assertEqual(self.probe(0, "", "--list"), "a\nc\n")
+
+    def test_each_part_of_the_gate_ends_itself_before_the_workflow_does(self):
+        workflow = (ROOT / ".github/workflows/campaign.yml").read_text()
+        limit = int(re.search(r"Run the part\n +timeout-minutes: (\d+)", workflow)[1])
+        minutes = dict(re.findall(r"^stage (\S+) (\d+)", self.read("scripts/campaign"), re.M))
+        parts = self.call(0, "scripts/campaign", "--list").split()
+        self.assertIn("e2e-campaign", parts)
+        for part in parts:
+            with self.subTest(part):
+                self.assertLessEqual(int(minutes[part]) + 60, limit)  # the build comes first
+
+    def test_actionlint_without_micromamba_is_skipped_and_a_finding_fails(self):
+        self.script("scripts/packages", "")
+        for status, code, count in ((77, 0, "0 failed, 1 skipped"), (1, 1, "1 failed")):
+            self.script("scripts/actionlint", f"exit {status}")
+            output = self.call(code, "scripts/check", "actionlint")
+            self.assertRegex(output, rf"\n0 passed, {count}\n$")
 
     def test_check_programs_are_repeated_only_for_timeouts(self):
         first_tries = {
