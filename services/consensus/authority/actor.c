@@ -4,7 +4,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/undo_log.h"
-#include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/validator_set.h"
 
 #define ACTOR_TAG "apm2/actor/1"
 

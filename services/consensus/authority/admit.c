@@ -3,17 +3,18 @@
 #include "common/pure/governance/electorate.h"
 #include "common/pure/governance/rules.h"
 #include "common/pure/wire/wire_quick.h"
+#include "common/pure/event/refusal.h"
+#include "common/pure/event/cost.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/login.h"
+#include "services/consensus/authority/observations.h"
+#include "services/consensus/authority/root_acts.h"
 #include "services/consensus/authority/step_admit.h"
 #include "services/consensus/authority/type_query.h"
 #include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/validator.h"
-#include "common/pure/event/refusal.h"
-#include "services/consensus/authority/observations.h"
-#include "common/pure/event/cost.h"
-#include "services/consensus/authority/root_acts.h"
+#include "services/consensus/authority/validator_set.h"
 
 /* Every node checks every approval, and anybody can make keys. A few are tolerated: their keys may
  * have been replaced while the others were collected. */

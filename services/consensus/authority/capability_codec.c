@@ -1,11 +1,11 @@
 #include "common/pure/governance/rules.h"
 #include "common/pure/base/utf8.h"
+#include "common/pure/event/login.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability_tree.h"
-#include "services/consensus/authority/login.h"
+#include "services/consensus/authority/member.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/state_codec.h"
-#include "services/consensus/authority/member.h"
 
 CODEC_COVERS(struct actor, 112);
 CODEC_COVERS(struct capability, 376);

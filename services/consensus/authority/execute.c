@@ -8,30 +8,35 @@
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/key.h"
+#include "services/consensus/authority/key_name.h"
 #include "services/consensus/authority/layout.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_ahead.h"
+#include "services/consensus/authority/lease_grace.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_wait.h"
 #include "services/consensus/authority/limit.h"
+#include "services/consensus/authority/member.h"
 #include "services/consensus/authority/namespace.h"
+#include "services/consensus/authority/object.h"
 #include "services/consensus/authority/object_lease.h"
 #include "services/consensus/authority/object_write.h"
+#include "services/consensus/authority/observations.h"
 #include "services/consensus/authority/parameter.h"
 #include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/rewind.h"
 #include "services/consensus/authority/root.h"
+#include "services/consensus/authority/root_acts.h"
+#include "services/consensus/authority/setup.h"
 #include "services/consensus/authority/state_codec.h"
+#include "services/consensus/authority/step_admit.h"
 #include "services/consensus/authority/step_lapse.h"
 #include "services/consensus/authority/step_take.h"
+#include "services/consensus/authority/token.h"
 #include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator.h"
-#include "services/consensus/authority/key_name.h"
-#include "services/consensus/authority/lease_grace.h"
-#include "services/consensus/authority/observations.h"
-#include "services/consensus/authority/member.h"
-#include "services/consensus/authority/root_acts.h"
+#include "services/consensus/authority/validator_set.h"
 
 /* In the outcomes, before the derived facts: the version, the codes, and three heads. */
 #define OUTCOMES_HEAD_MAX (BLOCK_EVENTS_MAX + 32u)
@@ -145,6 +150,7 @@ enum apm_err execution_init(void *arena_memory, size_t arena_size,
     if (!start_ledger(execution))
         return APM_ERR_GENESIS;
 
+    actor_flush(&execution->authority);
     struct hash authority_at = authority_root(&execution->authority);
     struct hash ledger_at = ledger_root(&execution->ledger);
     execution->state_root = state_root_of(&authority_at, &ledger_at);
@@ -481,6 +487,7 @@ static void end(struct run *run)
     replay_end(&run->replay, &executed->segments);
     check_numbers(run);
     undo_end_block(&execution->authority, &run->derived);
+    actor_flush(&execution->authority);
     executed->authority_root = authority_root(&execution->authority);
     executed->ledger_root = ledger_root(&execution->ledger);
     executed->state_root = state_root_of(&executed->authority_root, &executed->ledger_root);

@@ -7,6 +7,7 @@
 #include "services/consensus/authority/root.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/undo_log.h"
+#include "services/consensus/authority/undo_store.h"
 
 static uint64_t earlier(uint64_t a, uint64_t b)
 {

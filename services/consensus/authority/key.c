@@ -2,6 +2,8 @@
 
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/key_name.h"
 #include "services/consensus/authority/login.h"
 #include "services/consensus/authority/member.h"
 #include "services/consensus/authority/seat.h"

@@ -9,22 +9,6 @@
 
 #include "services/consensus/authority/state.h"
 
-/* In one namespace. A root's child, with all below it, may give as many as it leaves free. */
-#define KEY_NAMES_MAX 1024u
-
-struct named_key {
-    struct key key, named_by;
-    struct key current; /* what has become of `key` by its own rotations */
-    uint64_t branch;    /* as in struct type_origin */
-    uint32_t size;
-    uint8_t name[EVENT_KEY_NAME_MAX];
-};
-
-struct key_names {
-    uint32_t n;
-    struct named_key all[KEY_NAMES_MAX];
-};
-
 bool key_name_is_valid(struct span name);
 /* Was it given one, or has it inherited one by a rotation? */
 bool key_has_name(const struct authority *authority, uint32_t space, const struct key *key);

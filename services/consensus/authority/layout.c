@@ -1,17 +1,18 @@
 #include "services/consensus/authority/layout.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/event/login.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/heir_changes.h"
 #include "services/consensus/authority/indirect_end.h"
 #include "services/consensus/authority/limit.h"
-#include "services/consensus/authority/login.h"
-#include "services/consensus/authority/recovered.h"
+#include "services/consensus/authority/observations.h"
 #include "services/consensus/authority/token.h"
+#include "services/consensus/authority/type.h"
 #include "services/consensus/authority/typed.h"
 #include "services/consensus/authority/undo_log.h"
-#include "services/consensus/authority/validator.h"
-#include "services/consensus/authority/observations.h"
+#include "services/consensus/authority/undo_store.h"
+#include "services/consensus/authority/validator_set.h"
 
 #define LEASE_LINE_BYTES 512u
 #define CAPABILITY_LINE_BYTES 1536u

@@ -13,7 +13,6 @@
 
 #include "services/consensus/authority/state.h"
 
-#define LEASE_GRACE_ASKED UINT64_MAX
 /* A block that is later than this shows an outage. */
 #define LEASE_GRACE_LATE_MS 1000u
 /* A lease that runs out so soon after an outage also gets grace: its holder has to reconnect. */

@@ -2,7 +2,6 @@
 
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/payer.h"
-#include "services/consensus/authority/lease_grace.h"
 
 uint64_t lease_free_after(const struct authority *authority, uint64_t expires_at_ms)
 {

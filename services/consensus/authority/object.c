@@ -5,6 +5,7 @@
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/object_lease.h"
 #include "services/consensus/authority/object_share.h"
+#include "services/consensus/authority/token.h"
 #include "services/consensus/authority/typed.h"
 #include "services/consensus/authority/undo_log.h"
 

@@ -10,7 +10,6 @@
 
 #include "common/pure/object/object_fact.h"
 #include "services/consensus/authority/capability.h"
-#include "services/consensus/authority/token.h"
 
 struct hash object_key(const struct authority *authority, uint32_t space, struct span name);
 uint32_t object_find(const struct authority *authority, uint32_t space, struct span name);
@@ -27,12 +26,6 @@ static inline struct span object_lease(const struct authority *authority, uint32
     const struct span name = object_name(authority, slot);
 
     return span_of(name.data + name.size, authority->objects.all[slot].lease_size);
-}
-
-/* The revision that the record with this number gives now. */
-static inline uint64_t object_revision(const struct authority *authority, uint64_t number)
-{
-    return token_of(authority, number) + 1;
 }
 
 /* The value is borrowed from the state or from `buffer`, and omitted if that is NULL. */

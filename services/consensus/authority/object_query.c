@@ -2,12 +2,16 @@
 
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/actor.h"
+#include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/object_lease.h"
 #include "services/consensus/authority/object_share.h"
 #include "services/consensus/authority/row_walk.h"
+#include "services/consensus/authority/share.h"
+#include "services/consensus/authority/token.h"
 #include "services/consensus/authority/undo_log.h"
+#include "services/consensus/authority/undo_store.h"
 
 /* Marks a pick that is the number of an undo entry. */
 #define IS_UNDONE (UINT32_C(1) << 31)

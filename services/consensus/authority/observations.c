@@ -4,10 +4,11 @@
 #include "common/pure/base/must.h"
 #include "common/pure/feed/feed_share.h"
 #include "common/pure/governance/rules.h"
+#include "common/pure/event/approval.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/member.h"
-#include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/validator_set.h"
 
 const struct newest_anchor *observations_newest(const struct authority *authority)
 {

@@ -2,13 +2,18 @@
 
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
+#include "services/consensus/authority/admit.h"
+#include "services/consensus/authority/key_name.h"
+#include "services/consensus/authority/member.h"
 #include "services/consensus/authority/object_write.h"
+#include "services/consensus/authority/root_acts.h"
+#include "services/consensus/authority/seat.h"
+#include "services/consensus/authority/step_admit.h"
 #include "services/consensus/authority/step_take.h"
 #include "services/consensus/authority/step_vote.h"
+#include "services/consensus/authority/type.h"
+#include "services/consensus/authority/validator.h"
 #include "services/consensus/authority/validator_plan.h"
-#include "services/consensus/authority/seat.h"
-#include "services/consensus/authority/root_acts.h"
-#include "services/consensus/authority/member.h"
 
 struct judgement {
     enum outcome code;

@@ -4,6 +4,8 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/parameter.h"
 #include "services/consensus/authority/token.h"
+#include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/validator_set.h"
 
 static void remember(struct authority *authority)
 {

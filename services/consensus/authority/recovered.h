@@ -10,17 +10,7 @@
 #ifndef APM2_AUTHORITY_RECOVERED_H
 #define APM2_AUTHORITY_RECOVERED_H
 
-#include "services/consensus/authority/validator.h"
-
-struct recovered {
-    bool is_open;       /* a recovery was taken up, and no block has begun since */
-    bool raises_tokens; /* it names rules 3 or later */
-
-    /* As the last block left them, while is_open. */
-    struct hash root;
-    struct changeable_parameters parameters;
-    struct validators validators;
-};
+#include "services/consensus/authority/state.h"
 
 void recovered_take_up(struct authority *authority, const struct members *next);
 /* Every block begins with this, once `derived` has its time and its first record numbers. */

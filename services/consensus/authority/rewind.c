@@ -7,8 +7,8 @@
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/lease_wait.h"
 #include "services/consensus/authority/step_lapse.h"
-#include "services/consensus/authority/lease_grace.h"
 #include "services/consensus/authority/undo_log.h"
+#include "services/consensus/authority/undo_store.h"
 
 #define REWIND_TAG "apm2/rewind/1"
 

@@ -2,6 +2,7 @@
 
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/member.h"
+#include "services/consensus/authority/validator.h"
 #include "services/consensus/authority/validator_plan.h"
 
 #define ROOT_ACTS_TAG "apm2/root-acts/1"

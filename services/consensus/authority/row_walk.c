@@ -1,9 +1,10 @@
 #include "services/consensus/authority/row_walk.h"
 
+#include "common/pure/event/login.h"
 #include "services/consensus/authority/lease.h"
-#include "services/consensus/authority/login.h"
 #include "services/consensus/authority/rows.h"
 #include "services/consensus/authority/undo_log.h"
+#include "services/consensus/authority/undo_store.h"
 
 #define PRESENT UINT64_MAX
 

@@ -5,8 +5,8 @@
 #include "common/pure/schema/value.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
-#include "services/consensus/authority/object.h"
 #include "services/consensus/authority/member.h"
+#include "services/consensus/authority/token.h"
 
 static const struct key *key_of(const struct type_version *version, uint32_t i)
 {

@@ -29,6 +29,9 @@ struct name {
     char text[ID_BYTES_MAX];
 };
 
+/* In place of a duration: the lease has asked for grace, and has not got it yet. */
+#define LEASE_GRACE_ASKED UINT64_MAX
+
 struct lease {
     struct hash id; /* first: lease_ids finds it here */
     struct key issuer;
@@ -243,6 +246,23 @@ struct objects {
     uint8_t *scratch;      /* room for one value; likewise */
 };
 
+/* The names of keys in one namespace (key_name.h). A root's child, with all below it, may give as
+ * many as it leaves free. */
+#define KEY_NAMES_MAX 1024u
+
+struct named_key {
+    struct key key, named_by;
+    struct key current; /* what has become of `key` by its own rotations */
+    uint64_t branch;    /* as in struct type_origin */
+    uint32_t size;
+    uint8_t name[EVENT_KEY_NAME_MAX];
+};
+
+struct key_names {
+    uint32_t n;
+    struct named_key all[KEY_NAMES_MAX];
+};
+
 /* Many are hashed at once: a hash of a few bytes costs as much as one of a hundred. */
 struct changes {
     size_t size;
@@ -352,13 +372,6 @@ struct act {
     bool follows_approval; /* the bundle began with a RootActsApproved, whatever its outcome was */
 };
 
-/* What genesis fixes for good, without any entry: a saved state is loaded on top of it. False: its
- * schemas are no good. */
-bool authority_prepare(struct authority *authority, const struct authority_genesis *genesis);
-enum apm_err WARN_UNUSED authority_init(struct authority *authority,
-                                        const struct authority_genesis *genesis);
-/* A block begins. The first one of a new version enters the schemas that the version brings. */
-void authority_follow_rules(struct authority *authority, uint64_t rules);
 /* The version that events are judged by. After a change of the rules it is the new one, although no
  * block has followed that yet. */
 static inline uint64_t authority_next_rules(const struct authority *authority)
@@ -367,7 +380,7 @@ static inline uint64_t authority_next_rules(const struct authority *authority)
 
     return decided > authority->rules ? decided : authority->rules;
 }
-/* With all that the block has changed. */
+/* With all that the block has changed. The changed actors have been put before (actor_flush). */
 struct hash authority_root(struct authority *authority);
 
 /* SLOT_NONE: the chain has no such namespace. */

@@ -2,9 +2,8 @@
 
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/limit.h"
-#include "services/consensus/authority/recovered.h"
-#include "services/consensus/authority/token.h"
 #include "services/consensus/authority/observations.h"
+#include "services/consensus/authority/token.h"
 
 CODEC_COVERS(struct authority, 20280);
 CODEC_COVERS(struct tokens, 33320);

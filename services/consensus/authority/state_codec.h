@@ -14,8 +14,7 @@
 #ifndef APM2_AUTHORITY_STATE_CODEC_H
 #define APM2_AUTHORITY_STATE_CODEC_H
 
-#include "services/consensus/authority/codec.h"
-#include "services/consensus/authority/state.h"
+#include "services/consensus/authority/validator_set.h"
 
 /* Fails to compile when a struct gains a field, so that nobody forgets to save it. */
 #define CODEC_COVERS(type, bytes)                                                                  \

@@ -2,12 +2,13 @@
 #include <stdio.h>
 
 #include "common/pure/schema/approval_name.h"
+#include "common/pure/event/cost.h"
+#include "services/consensus/authority/admit.h"
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/step_admit.h"
 #include "services/consensus/authority/type_query.h"
 #include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/typed.h"
-#include "common/pure/event/cost.h"
 
 static bool tell_fault(const struct admit_fault *fault, enum outcome code, char *ret_text)
 {

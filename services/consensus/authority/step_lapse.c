@@ -5,6 +5,9 @@
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/rewind.h"
 #include "services/consensus/authority/step_vote.h"
+#include "services/consensus/authority/token.h"
+#include "services/consensus/authority/type.h"
+#include "services/consensus/authority/typed.h"
 
 static void record(struct authority *authority, struct derived *derived, uint32_t slot)
 {

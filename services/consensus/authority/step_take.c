@@ -3,10 +3,12 @@
 #include "common/pure/schema/approval_name.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/member.h"
+#include "services/consensus/authority/seat.h"
 #include "services/consensus/authority/step_lapse.h"
 #include "services/consensus/authority/step_vote.h"
-#include "services/consensus/authority/seat.h"
-#include "services/consensus/authority/member.h"
+#include "services/consensus/authority/token.h"
+#include "services/consensus/authority/typed.h"
 
 /* A step on its way through the checks. */
 struct taking {

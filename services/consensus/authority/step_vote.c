@@ -1,10 +1,9 @@
 #include "services/consensus/authority/step_vote.h"
 
-#include "services/consensus/authority/actor.h"
-#include "services/consensus/authority/object.h"
-#include "services/consensus/authority/seat.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/member.h"
+#include "services/consensus/authority/object.h"
+#include "services/consensus/authority/seat.h"
 
 struct voter voter_of(const struct act *act, const struct type_version *version)
 {

@@ -3,7 +3,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
-#include "services/consensus/authority/recovered.h"
+#include "services/consensus/authority/validator_set.h"
 
 #define OFFSET_TAG "apm2/token-offset/1"
 #define US_PER_MS 1000u

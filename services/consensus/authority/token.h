@@ -39,6 +39,12 @@ static inline uint64_t token_of(const struct authority *authority, uint64_t numb
     return authority->tokens->offset + number;
 }
 
+/* The revision that the record with this number gives now. */
+static inline uint64_t object_revision(const struct authority *authority, uint64_t number)
+{
+    return token_of(authority, number) + 1;
+}
+
 /* Whether the grant with this token and record number came before the last recovery. */
 static inline bool token_is_recovered(const struct authority *authority, uint64_t token,
                                       uint64_t number)

@@ -12,7 +12,6 @@
 #include "common/pure/base/expiry.h"
 #include "common/pure/schema/definition.h"
 #include "services/consensus/authority/state.h"
-#include "services/consensus/authority/key_name.h"
 
 /* In one namespace: the versions of all types, and the weights of their definitions. */
 #define TYPE_VERSIONS_MAX 256u

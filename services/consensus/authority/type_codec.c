@@ -1,9 +1,11 @@
 /* A definition is saved as its bytes, and compiled again when it is loaded. */
 #include "common/pure/governance/rules.h"
+#include "common/pure/base/utf8.h"
+#include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/state_codec.h"
+#include "services/consensus/authority/type.h"
 #include "services/consensus/authority/typed.h"
-#include "common/pure/base/utf8.h"
 
 CODEC_COVERS(struct type_version, 1080);
 CODEC_COVERS(struct type, 1000);

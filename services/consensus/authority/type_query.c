@@ -1,13 +1,15 @@
 #include "services/consensus/authority/type_query.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
+#include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/login.h"
-#include "services/consensus/authority/type.h"
+#include "services/consensus/authority/object.h"
 #include "services/consensus/authority/seat.h"
 #include "services/consensus/authority/step_vote.h"
-#include "services/consensus/authority/object.h"
+#include "services/consensus/authority/type.h"
 #include "services/consensus/authority/type_register.h"
-#include "common/pure/governance/rules.h"
+#include "services/consensus/authority/typed.h"
 
 static bool has_had_groups(const struct type_version *version)
 {

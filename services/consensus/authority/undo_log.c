@@ -3,8 +3,9 @@
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/heir_changes.h"
 #include "services/consensus/authority/object.h"
-#include "services/consensus/authority/recovered.h"
 #include "services/consensus/authority/rows.h"
+#include "services/consensus/authority/token.h"
+#include "services/consensus/authority/validator_set.h"
 
 _Static_assert(ROWS_BYTES_MAX <= UNDO_ENTRY_BYTES_MAX &&
                    OBJECT_FACT_HEAD_MAX + OBJECT_CELL_BYTES <= UNDO_ENTRY_BYTES_MAX,

@@ -1,5 +1,5 @@
 #include "services/consensus/authority/state_codec.h"
-#include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/validator_set.h"
 
 CODEC_COVERS(struct validators, 414456);
 

@@ -8,6 +8,7 @@
 #define APM2_AUTHORITY_VALIDATOR_PLAN_H
 
 #include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/validator_set.h"
 
 /* A seat goes, one comes, or both; or other T0 keys come; or a candidate is taken back. */
 struct validator_plan {
