@@ -33,19 +33,25 @@ static inline bool actor_has_room(const struct authority *authority)
     return authority->n_actors < authority->limits.actors &&
            !table_is_full(&authority->actor_table);
 }
-/* Finds or creates the actor. SLOT_NONE: no room. */
-uint32_t actor_add(struct authority *authority, const struct key *key);
+/* The link to its list in the namespace, or to where that list would stand. */
+static inline uint32_t *actor_link_to_list(const struct authority *authority, uint32_t slot,
+                                           uint32_t space)
+{
+    uint32_t *link = &authority->actors[slot].first_list;
+
+    while (*link != SLOT_NONE && authority->capabilities[*link].space < space)
+        link = &authority->capabilities[*link].next_list;
+    return link;
+}
+
 /* The first of its live capabilities in the namespace, which are linked by next_of_subject.
  * SLOT_NONE: it has none there. */
 uint32_t actor_first(const struct authority *authority, uint32_t slot, uint32_t space);
-void actor_set_first(struct authority *authority, uint32_t slot, uint32_t space, uint32_t first);
 /* Do things that the key signed belong to the actor now? True for its own key, and for former keys
  * that are remembered. */
 bool actor_answers_to(const struct authority *authority, uint32_t slot, const struct key *key);
 /* Is the name such a key, in hex? */
 bool actor_is_named(const struct authority *authority, uint32_t slot, struct span name);
-/* From now on `to` acts for `from`, which holds nothing any more (MUST). */
-void actor_succeed(struct authority *authority, uint32_t from, uint32_t to, uint64_t time_ms);
 static inline bool actor_is_rotated(const struct authority *authority, uint32_t slot)
 {
     return authority->actors[slot].successor != SLOT_NONE;
@@ -75,10 +81,5 @@ const struct key *actor_ref_key(const struct authority *authority, struct actor_
                                 const struct key *key);
 /* The newest successor of a key that is remembered, and otherwise the key itself. */
 const struct key *actor_current_key(const struct authority *authority, const struct key *key);
-
-/* The actor holds one capability more, or one less. */
-void actor_count(struct authority *authority, uint32_t slot, int change);
-/* Puts every changed actor, and forgets those that hold nothing. */
-void actor_flush(struct authority *authority);
 
 #endif

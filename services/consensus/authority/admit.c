@@ -8,6 +8,7 @@
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/login.h"
+#include "services/consensus/authority/member.h"
 #include "services/consensus/authority/observations.h"
 #include "services/consensus/authority/root_acts.h"
 #include "services/consensus/authority/step_admit.h"

@@ -12,31 +12,51 @@
 
 #include "services/consensus/authority/state.h"
 
-/* Handlers return the outcome and change nothing unless it is APPLIED. */
-enum outcome capability_grant(const struct act *act);
-enum outcome capability_delegate(const struct act *act);
-enum outcome capability_enrol(const struct act *act);
-enum outcome capability_revoke(const struct act *act);
-
-/* A genesis root. False: no room, or the id is taken. */
-bool capability_root(struct authority *authority, const struct authority_grant *grant);
-
-/* Ends what has run out by now, and marks what ended with one above it: at most `max` together.
- * Returns how many. */
-uint32_t capability_sweep(struct authority *authority, uint64_t now_ms, uint32_t max);
-
 /* Does the actor own this one or one above it, and is what it owns live? */
 bool capability_owns_from(const struct authority *authority, uint32_t actor, uint32_t slot);
 
-/* What the actor may take from `from` goes to `to`: everything that is its own; of another's, what
- * stands below a capability of the actor. Returns a bit for each namespace in which a live one
- * moves. Without `to` (SLOT_NONE) it changes nothing. */
-struct handover {
-    uint32_t actor, from, to;
-};
-uint64_t capability_hand_over(struct authority *authority, const struct handover *handover);
+struct hash capability_key(const struct authority *authority, uint32_t space, struct span id);
+
+struct rights capability_rights(const struct authority *authority,
+                                const struct capability *capability);
+
+/* Has it ended itself? It need not be marked yet. */
+enum capability_state capability_own_state(const struct authority *authority,
+                                           const struct capability *capability);
+/* Has it ended, itself or with one above it? */
+enum capability_state capability_state_of(const struct authority *authority, uint32_t slot);
+
+static inline bool capability_is_login(const struct capability *capability)
+{
+    return capability->login_size > 0;
+}
+
+/* The present era of the root above this capability. */
+static inline uint32_t root_era(const struct authority *authority, uint32_t slot)
+{
+    return authority->capabilities[authority->capabilities[slot].root].era;
+}
+
+static inline bool root_has_ended(const struct authority *authority, const struct lease *lease)
+{
+    return lease->era != root_era(authority, lease->payer);
+}
 
 uint32_t capability_find(const struct authority *authority, uint32_t space, struct span id);
+/* Finds the capability that an event names. Any outcome but APPLIED says why it can be neither used
+ * nor ended. */
+enum outcome capability_look_up(const struct act *act, struct span id, uint32_t *ret_slot);
+
+static inline bool capability_allows_type(const struct capability *capability, enum event_type type)
+{
+    return (capability->types >> type & 1) != 0;
+}
+
+/* Does every resource with the prefix `part` also have the prefix `whole`? */
+static inline bool capability_prefix_is_within(struct span part, struct span whole)
+{
+    return part.size >= whole.size && span_eq(span_of(part.data, whole.size), whole);
+}
 
 /* Does one live capability of the actor cover type and resource (size 0: none)? */
 struct capability_need {
@@ -50,22 +70,14 @@ struct capability_need {
 };
 /* Neither it nor one above it was revoked, and its time is not over. */
 bool capability_is_live(const struct authority *authority, uint32_t slot, uint64_t time_ms);
+/* All checks of capability_covers but the dear one, which compares the text of a step's right. */
+bool capability_may_cover(const struct authority *authority, uint32_t slot,
+                          const struct capability_need *need);
 bool capability_covers(const struct authority *authority, uint32_t slot,
                        const struct capability_need *need);
 bool capability_allows(const struct authority *authority, const struct capability_need *need);
-bool capability_find_scope(const struct authority *authority, const struct capability_need *need,
-                           uint32_t *ret_bytes);
 /* Does this one cover the need, and has it room for another lease? */
 bool capability_has_room_for(const struct authority *authority, uint32_t slot,
                              const struct capability_need *need);
-
-/* Of the actor's capabilities that cover the need, the one that pays (payer.h). If none has room
- * for another lease, the one that would. SLOT_NONE: there is none. */
-struct capability_payers {
-    uint32_t with_room;
-    uint32_t full;
-};
-struct capability_payers capability_find_payers(const struct authority *authority,
-                                                const struct capability_need *need);
 
 #endif

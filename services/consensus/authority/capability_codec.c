@@ -2,9 +2,11 @@
 #include "common/pure/base/utf8.h"
 #include "common/pure/event/login.h"
 #include "services/consensus/authority/actor.h"
+#include "services/consensus/authority/actor_change.h"
+#include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/capability_tree.h"
-#include "services/consensus/authority/member.h"
 #include "services/consensus/authority/share.h"
+#include "services/consensus/authority/share_count.h"
 #include "services/consensus/authority/state_codec.h"
 
 CODEC_COVERS(struct actor, 112);
@@ -309,5 +311,5 @@ void capabilities_codec(struct codec *codec, struct authority *authority)
         (void)codec_expect(codec, are_linked(authority),
                            "a link between actors and capabilities is broken");
     if (codec_is_good(codec) && codec_loads(codec))
-        member_index_spaces(authority);
+        capability_index_joint_spaces(authority);
 }

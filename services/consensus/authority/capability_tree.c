@@ -1,30 +1,17 @@
 #include "services/consensus/authority/capability_tree.h"
 
 #include "common/pure/base/must.h"
+#include "common/pure/event/login.h"
 #include "services/consensus/authority/actor.h"
+#include "services/consensus/authority/actor_change.h"
+#include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/heir_changes.h"
-#include "services/consensus/authority/login.h"
-#include "services/consensus/authority/share.h"
+#include "services/consensus/authority/share_count.h"
 #include "services/consensus/authority/undo_log.h"
 
-#define CAPABILITY_TAG "apm2/capability/1"
 /* Steps to find one that has ended with its parent, when a new one needs the room. A step may only
  * go down one level. */
 #define MARKED_FOR_ONE (DELEGATION_DEPTH_MAX + 1)
-
-struct hash capability_key(const struct authority *authority, uint32_t space, struct span id)
-{
-    return entry_key(CAPABILITY_TAG, name_span(&authority->spaces[space]), id);
-}
-
-struct rights capability_rights(const struct authority *authority,
-                                const struct capability *capability)
-{
-    struct rights rights = {.types = capability->types, .size = capability->rights_size};
-
-    memcpy(rights.text, capability_rights_text(authority, capability).data, rights.size);
-    return rights;
-}
 
 void capability_put(struct authority *authority, uint32_t slot)
 {
@@ -176,31 +163,6 @@ bool capability_id_is_free(const struct authority *authority, uint32_t space, st
     uint32_t slot = table_find(&authority->capability_table, &key);
 
     return slot == SLOT_NONE || is_over(&authority->capabilities[slot]);
-}
-
-enum capability_state capability_own_state(const struct authority *authority,
-                                           const struct capability *capability)
-{
-    const struct capability *all = authority->capabilities;
-
-    if (capability->state != CAPABILITY_LIVE || capability->depth != 1)
-        return capability->state;
-    uint32_t revoked = all[capability->parent].first_revoked;
-    return revoked != SLOT_NONE && capability->number <= all[revoked].number
-               ? CAPABILITY_ENDED_REVOKED
-               : CAPABILITY_LIVE;
-}
-
-enum capability_state capability_state_of(const struct authority *authority, uint32_t slot)
-{
-    /* An ended one says so itself: its parent may be overwritten already. */
-    for (; slot != SLOT_NONE; slot = authority->capabilities[slot].parent) {
-        enum capability_state state =
-            capability_own_state(authority, &authority->capabilities[slot]);
-        if (state != CAPABILITY_LIVE)
-            return state;
-    }
-    return CAPABILITY_LIVE;
 }
 
 static void flag(struct authority *authority, struct capability *capability)
@@ -419,4 +381,42 @@ void capability_give(struct authority *authority, uint32_t slot, uint32_t to)
     unlink_subject(authority, &authority->capabilities[slot]);
     link_subject(authority, slot, to);
     capability_put(authority, slot);
+}
+
+void capability_index_joint_spaces(struct authority *authority)
+{
+    const struct capability *all = authority->capabilities;
+    uint64_t of_t0 = 0, of_keys = 0;
+
+    for (uint32_t at = authority->first_root; at != SLOT_NONE; at = all[at].next_sibling)
+        *(key_eq(&all[at].subject_key, &joint_root_key) ? &of_t0 : &of_keys) |= UINT64_C(1)
+                                                                                << all[at].space;
+    if (authority->spaces_of_t0 != (of_t0 & ~of_keys))
+        undo_note_new_members(authority);
+    authority->spaces_of_t0 = of_t0 & ~of_keys;
+}
+
+bool capability_root(struct authority *authority, const struct authority_grant *grant)
+{
+    const struct capability_plan plan = {
+        .id = grant->id,
+        .space = authority_space(authority, grant->space),
+        .subject = grant->actor,
+        .granter = grant->actor,
+        .rights = grant->rights,
+        .parent = SLOT_NONE,
+    };
+
+    return capability_find(authority, plan.space, plan.id) == SLOT_NONE &&
+           capability_make(authority, &plan);
+}
+
+uint32_t capability_sweep(struct authority *authority, uint64_t now_ms, uint32_t max)
+{
+    uint32_t n = capability_mark_ended(authority, max);
+    uint32_t slot;
+
+    for (; n < max && expiry_due(&authority->capability_expiry, now_ms, &slot); n++)
+        capability_end(authority, slot, CAPABILITY_ENDED_EXPIRED);
+    return n;
 }

@@ -25,8 +25,6 @@ struct capability_plan {
     struct span identity, login_name; /* of a login, and otherwise empty */
 };
 
-struct hash capability_key(const struct authority *authority, uint32_t space, struct span id);
-
 /* Creates it, and an actor for its subject if necessary. False: no room; nothing changed, except
  * that ended capabilities may be gone. The id is free (MUST). */
 bool capability_make(struct authority *authority, const struct capability_plan *plan);
@@ -40,8 +38,6 @@ struct capability_texts {
 /* Stores the texts of a capability that has just got its slot. */
 void capability_name(struct authority *authority, struct capability *capability,
                      const struct capability_texts *texts);
-struct rights capability_rights(const struct authority *authority,
-                                const struct capability *capability);
 
 /* Nobody uses it, or only an ended capability on which nothing depends any more. */
 bool capability_id_is_free(const struct authority *authority, uint32_t space, struct span id);
@@ -55,12 +51,6 @@ void capability_retire(struct authority *authority, uint32_t slot);
 /* It has changed. */
 void capability_put(struct authority *authority, uint32_t slot);
 
-/* Has it ended itself? It need not be marked yet. */
-enum capability_state capability_own_state(const struct authority *authority,
-                                           const struct capability *capability);
-/* Has it ended, itself or with one above it? */
-enum capability_state capability_state_of(const struct authority *authority, uint32_t slot);
-
 /* Marks capabilities that ended with one above them, in at most `max` steps; returns how many. */
 uint32_t capability_mark_ended(struct authority *authority, uint32_t max);
 
@@ -71,5 +61,15 @@ void capability_end_children(struct authority *authority, uint32_t slot, uint32_
 
 /* Sets each capability's has_ended after a state was loaded. */
 void capability_flag_ended(struct authority *authority);
+
+/* Finds the joint namespaces again, after a root was made, replaced or loaded. */
+void capability_index_joint_spaces(struct authority *authority);
+
+/* A genesis root. False: no room, or the id is taken. */
+bool capability_root(struct authority *authority, const struct authority_grant *grant);
+
+/* Ends what has run out by now, and marks what ended with one above it: at most `max` together.
+ * Returns how many. */
+uint32_t capability_sweep(struct authority *authority, uint64_t now_ms, uint32_t max);
 
 #endif

@@ -2,6 +2,7 @@
 
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/share.h"
+#include "services/consensus/authority/share_count.h"
 
 static const enum share_table tables[LIMITS] = {[LIMIT_leases_max] = SHARE_OF_LEASES,
                                                 [LIMIT_capabilities_max] = SHARE_OF_PLACES,

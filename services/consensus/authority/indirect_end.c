@@ -1,10 +1,10 @@
 #include "services/consensus/authority/indirect_end.h"
 
 #include "common/pure/base/must.h"
+#include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/heir_changes.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_time.h"
-#include "services/consensus/authority/root.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/undo_store.h"

@@ -1,8 +1,9 @@
 #include "services/consensus/authority/key.h"
 
 #include "services/consensus/authority/actor.h"
-#include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/actor_change.h"
 #include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/hand_over.h"
 #include "services/consensus/authority/key_name.h"
 #include "services/consensus/authority/login.h"
 #include "services/consensus/authority/member.h"

@@ -8,18 +8,18 @@
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/indirect_end.h"
 #include "services/consensus/authority/lease_ahead.h"
+#include "services/consensus/authority/lease_grace.h"
 #include "services/consensus/authority/lease_party.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_session.h"
+#include "services/consensus/authority/lease_share.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/login.h"
 #include "services/consensus/authority/object_lease.h"
 #include "services/consensus/authority/payer.h"
-#include "services/consensus/authority/root.h"
 #include "services/consensus/authority/share.h"
 #include "services/consensus/authority/token.h"
 #include "services/consensus/authority/undo_log.h"
-#include "services/consensus/authority/lease_grace.h"
 
 /* In one block, to find leases whose capability or session has ended. */
 #define SLOTS_SEARCHED_MAX 8192u

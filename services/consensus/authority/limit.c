@@ -3,7 +3,7 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
-#include "services/consensus/authority/share.h"
+#include "services/consensus/authority/share_count.h"
 
 #define LIMITS_TAG "apm2/limits/1"
 #define PLACES_MIN 1024u

@@ -10,20 +10,7 @@
 #define APM2_AUTHORITY_LOGIN_H
 
 #include "common/pure/event/login.h"
-#include "services/consensus/authority/capability_tree.h"
-
-static inline bool capability_is_login(const struct capability *capability)
-{
-    return capability->login_size > 0;
-}
-
-/* Of a KeyEnrolled that has the field `login`. */
-bool login_is_well_formed(const struct payload_KeyEnrolled *asked);
-/* Checks any grant, whose parent is chosen. */
-enum outcome login_judge_grant(const struct act *act, const struct capability_plan *plan);
-/* Puts the name of a planned login into `room`. It is empty for any other plan. */
-struct span login_make_name(const struct authority *authority, const struct capability_plan *plan,
-                            uint8_t room[LOGIN_NAME_BYTES]);
+#include "services/consensus/authority/state.h"
 
 /* The key's login, which may have ended. NULL: the table has none. */
 const struct capability *login_find(const struct authority *authority, uint32_t space,

@@ -12,11 +12,9 @@
 #ifndef APM2_AUTHORITY_MEMBER_H
 #define APM2_AUTHORITY_MEMBER_H
 
-#include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/state.h"
 
 bool member_space_is_joint(const struct authority *authority, uint32_t space);
-/* Finds the joint namespaces again, after a root was made, replaced or loaded. */
-void member_index_spaces(struct authority *authority);
 
 /* Each of these names is empty if there is no member, or if the namespace is not joint. */
 struct joint_name member_of_capability(const struct authority *authority, uint32_t slot);
@@ -25,8 +23,12 @@ struct joint_name member_of_lease(const struct authority *authority, const struc
 struct joint_name member_of_actor(const struct authority *authority, uint32_t actor,
                                   uint32_t space);
 
-/* Checks a grant below `plan->parent`, and sets `plan->member` for a child of a joint root. */
-enum outcome member_judge_grant(const struct act *act, struct capability_plan *plan);
+/* Does the actor work for this member in the act's namespace, and for no other? */
+bool member_includes(const struct act *act, uint32_t actor, const struct joint_name *member);
+/* Does the actor, which may be SLOT_NONE, hold a live capability of a member other than this one?
+ */
+bool member_is_another(const struct authority *authority, uint32_t actor, uint32_t space,
+                       const struct joint_name *member);
 
 /* Is this a child of the root, and does the signer hold another one of the same member that may
  * revoke? A member thereby ends its own approvers' votes without waiting for T0. */
@@ -35,12 +37,10 @@ bool member_may_revoke(const struct act *act, uint32_t slot);
 /* May the signer change a typed object that is bound to this lease? */
 bool member_may_step_on(const struct act *act, const struct lease *lease);
 
-/* A type belongs to the root or member that registered its newest version. May the signer, given
- * the right `schema/register`, change this type and cancel its approvals? */
-struct type;
-bool member_may_govern(const struct act *act, const struct type *type);
-
-/* The handler. It changes nothing unless it returns APPLIED. */
-enum outcome namespace_assign_member(const struct act *act);
+static inline bool act_is_of_t0(const struct act *act)
+{
+    return act->actor != SLOT_NONE &&
+           key_eq(&act->authority->actors[act->actor].key, &joint_root_key);
+}
 
 #endif

@@ -1,10 +1,9 @@
 #include "services/consensus/authority/namespace.h"
 
 #include "services/consensus/authority/actor.h"
-#include "services/consensus/authority/capability.h"
-#include "services/consensus/authority/share.h"
+#include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/share_count.h"
 #include "services/consensus/authority/validator_plan.h"
-#include "services/consensus/authority/member.h"
 
 #define ROOT_ID "root"
 
@@ -46,7 +45,7 @@ enum outcome namespace_create(const struct act *act)
         return OUTCOME_STATE_FULL;
     }
     share_divide(authority);
-    member_index_spaces(authority);
+    capability_index_joint_spaces(authority);
     validators_keep(authority->validators);
     return OUTCOME_APPLIED;
 }

@@ -3,7 +3,7 @@
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/object_lease.h"
 #include "services/consensus/authority/object_share.h"
-#include "services/consensus/authority/share.h"
+#include "services/consensus/authority/share_count.h"
 #include "services/consensus/authority/state_codec.h"
 
 CODEC_COVERS(struct object, 184);

@@ -2,6 +2,7 @@
 
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/payer.h"
+#include "services/consensus/authority/share_count.h"
 
 /* Its slot may have been given to a later capability. */
 static bool is_still_there(const struct authority *authority, const struct object_payers *payers,

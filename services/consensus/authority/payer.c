@@ -2,8 +2,6 @@
 
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/actor.h"
-#include "services/consensus/authority/capability.h"
-#include "services/consensus/authority/root.h"
 #include "services/consensus/authority/share.h"
 
 /* Looking at so many takes about as long as ending one lease. */
@@ -162,4 +160,44 @@ uint32_t payer_search_cost(const struct authority *authority, const struct key *
 
     return issuer == SLOT_NONE ? 0
                                : authority->actors[issuer].n_capabilities / CAPABILITIES_PER_LEASE;
+}
+
+static bool may_pay(const struct authority *authority, uint32_t slot, const void *need)
+{
+    return capability_has_room_for(authority, slot, need);
+}
+
+static bool might_pay(const struct authority *authority, uint32_t slot, const void *need)
+{
+    return capability_covers(authority, slot, need);
+}
+
+struct capability_payers capability_find_payers(const struct authority *authority,
+                                                const struct capability_need *need)
+{
+    uint32_t first = actor_first(authority, need->actor, need->space);
+    struct capability_payers found = {payer_choose(authority, first, may_pay, need), SLOT_NONE};
+
+    if (found.with_room == SLOT_NONE)
+        found.full = payer_choose(authority, first, might_pay, need);
+    return found;
+}
+
+bool capability_find_scope(const struct authority *authority, const struct capability_need *need,
+                           uint32_t *ret_bytes)
+{
+    const struct capability *all = authority->capabilities;
+    struct capability_payers payers = capability_find_payers(authority, need);
+    uint32_t payer = payers.with_room != SLOT_NONE ? payers.with_room : payers.full;
+    uint32_t at = actor_first(authority, need->actor, need->space);
+    if (payer == SLOT_NONE)
+        return false;
+
+    *ret_bytes = 0;
+    for (; at != SLOT_NONE; at = all[at].next_of_subject) {
+        if (all[at].prefix_size > *ret_bytes && capability_covers(authority, at, need) &&
+            !payer_is_cut_above(all, payer, at))
+            *ret_bytes = all[at].prefix_size;
+    }
+    return true;
 }

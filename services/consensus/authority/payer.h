@@ -14,7 +14,7 @@
 #ifndef APM2_AUTHORITY_PAYER_H
 #define APM2_AUTHORITY_PAYER_H
 
-#include "services/consensus/authority/state.h"
+#include "services/consensus/authority/capability.h"
 
 /* Was `slot` cut from a capability above the parent of `other`, or is it a root itself? */
 bool payer_is_cut_above(const struct capability *all, uint32_t slot, uint32_t other);
@@ -40,5 +40,17 @@ bool payer_is_lost(const struct authority *authority, const struct lease *lease,
 /* What the search for a payer or an heir costs at most, in leases that could end in the same time.
  */
 uint32_t payer_search_cost(const struct authority *authority, const struct key *issuer_key);
+
+/* Of the actor's capabilities that cover the need, the one that pays. If none has room
+ * for another lease, the one that would. SLOT_NONE: there is none. */
+struct capability_payers {
+    uint32_t with_room;
+    uint32_t full;
+};
+struct capability_payers capability_find_payers(const struct authority *authority,
+                                                const struct capability_need *need);
+/* See authority_find_scope. */
+bool capability_find_scope(const struct authority *authority, const struct capability_need *need,
+                           uint32_t *ret_bytes);
 
 #endif

@@ -2,13 +2,12 @@
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/admit.h"
 #include "services/consensus/authority/capability.h"
-#include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_time.h"
+#include "services/consensus/authority/member.h"
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/rows.h"
 #include "services/consensus/authority/share.h"
-#include "services/consensus/authority/member.h"
 
 static struct capability_need need_of(const struct authority *authority,
                                       const struct authority_question *question)
@@ -394,6 +393,31 @@ uint64_t authority_parameter_changes(const struct authority *authority)
 bool authority_has_space(const struct authority *authority, struct span space)
 {
     return authority_space(authority, space) != SLOT_NONE;
+}
+
+bool authority_is_joint(const struct authority *authority, struct span space)
+{
+    const uint32_t at = authority_space(authority, space);
+
+    return at != SLOT_NONE && member_space_is_joint(authority, at);
+}
+
+struct joint_name authority_member_of_key(const struct authority *authority, struct span space,
+                                          const struct key *key)
+{
+    const uint32_t at = authority_space(authority, space);
+
+    return at != SLOT_NONE ? member_of_actor(authority, actor_find_newest(authority, key), at)
+                           : (struct joint_name){""};
+}
+
+struct joint_name authority_member_of_lease(const struct authority *authority,
+                                            const struct hash *id)
+{
+    const uint32_t slot = lease_find_id(authority, id);
+
+    return slot != SLOT_NONE ? member_of_lease(authority, &authority->leases[slot])
+                             : (struct joint_name){""};
 }
 
 bool authority_has_wall_clock(const struct authority *authority, struct span space)

@@ -1,7 +1,7 @@
 #include "services/consensus/authority/rewind.h"
 
 #include "common/pure/base/hash.h"
-#include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_time.h"

@@ -3,13 +3,13 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/cost.h"
 #include "services/consensus/authority/actor.h"
+#include "services/consensus/authority/actor_change.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/indirect_end.h"
-#include "services/consensus/authority/share.h"
+#include "services/consensus/authority/share_count.h"
 #include "services/consensus/authority/undo_log.h"
 #include "services/consensus/authority/validator_plan.h"
-#include "services/consensus/authority/member.h"
 
 #define ROOT_CHANGE_TAG "apm2/root-change/1"
 
@@ -84,7 +84,7 @@ enum outcome namespace_replace_root(const struct act *act)
     root->granter = asked->owner;
     capability_give(authority, slot, owner);
     share_divide(authority);
-    member_index_spaces(authority);
+    capability_index_joint_spaces(authority);
     authority->n_root_changes[act->space]++;
     put(authority, root);
     validators_keep(authority->validators);

@@ -25,15 +25,4 @@ enum outcome root_judge(const struct authority *authority, const struct validato
 /* Changes nothing unless it is APPLIED. */
 enum outcome namespace_replace_root(const struct act *act);
 
-/* The present era of the root above this capability. */
-static inline uint32_t root_era(const struct authority *authority, uint32_t slot)
-{
-    return authority->capabilities[authority->capabilities[slot].root].era;
-}
-
-static inline bool root_has_ended(const struct authority *authority, const struct lease *lease)
-{
-    return lease->era != root_era(authority, lease->payer);
-}
-
 #endif

@@ -25,10 +25,4 @@ enum outcome root_acts_judge(const struct act *act);
 /* The handler. Its caller then makes the root the actor of the rest of the bundle. */
 enum outcome namespace_approve_acts(const struct act *act);
 
-static inline bool act_is_of_t0(const struct act *act)
-{
-    return act->actor != SLOT_NONE &&
-           key_eq(&act->authority->actors[act->actor].key, &joint_root_key);
-}
-
 #endif

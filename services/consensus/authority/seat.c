@@ -5,8 +5,8 @@
 #include "common/pure/schema/value.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
-#include "services/consensus/authority/member.h"
 #include "services/consensus/authority/token.h"
+#include "services/consensus/authority/type_owner.h"
 
 static const struct key *key_of(const struct type_version *version, uint32_t i)
 {
@@ -212,17 +212,6 @@ void seats_assign_all(struct authority *authority)
                 version->seats[i] = find_seat(authority, version->type, key_of(version, i));
         }
     }
-}
-
-bool seat_is_owner(const struct act *act, struct span name)
-{
-    const struct capability_need need = {.actor = act->actor,
-                                         .space = act->space,
-                                         .type = EVENT_SchemaRegistered,
-                                         .resource = name,
-                                         .time_ms = act->time_ms};
-
-    return capability_allows(act->authority, &need);
 }
 
 /* Only an owner moves a seat to another capability, or a revoked approver could seat itself again.

@@ -41,7 +41,5 @@ void seats_follow_rotation(struct authority *authority, const struct key *from,
 void seats_note_grant(const struct act *act, struct span id);
 /* The act's signer votes or consents as approver `i` of the newest version. */
 void seat_note_use(const struct act *act, struct type *type, uint32_t i);
-/* May the act's signer register a version for this name? */
-bool seat_is_owner(const struct act *act, struct span name);
 
 #endif

@@ -2,12 +2,11 @@
 
 #include "common/pure/base/hash.h"
 #include "common/pure/governance/rules.h"
-#include "services/consensus/authority/capability.h"
+#include "services/consensus/authority/capability_tree.h"
 #include "services/consensus/authority/key_name.h"
 #include "services/consensus/authority/limit.h"
-#include "services/consensus/authority/member.h"
 #include "services/consensus/authority/seat.h"
-#include "services/consensus/authority/share.h"
+#include "services/consensus/authority/share_count.h"
 #include "services/consensus/authority/validator.h"
 
 static bool add_grant(struct authority *authority, const struct authority_grant *grant)
@@ -84,7 +83,7 @@ enum apm_err authority_init(struct authority *authority, const struct authority_
             put_schema(authority, type);
     }
     share_divide(authority);
-    member_index_spaces(authority);
+    capability_index_joint_spaces(authority);
     is_good = is_good && validators_start(authority, genesis);
     return is_good ? APM_OK : APM_ERR_GENESIS;
 }

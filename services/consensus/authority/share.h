@@ -28,13 +28,6 @@ bool share_is_full_of_leases(const struct authority *authority, uint32_t slot);
 /* The full one among the capability and those above it; SLOT_NONE: there is room. */
 uint32_t share_find_full(const struct authority *authority, uint32_t slot);
 
-void share_take(struct authority *authority, uint32_t payer);
-void share_give_back(struct authority *authority, uint32_t payer);
-
-/* Ends the leases of an ended capability and of all below it. Those above have the room again at
- * once; the leases themselves go, or find an heir, in the following blocks (lease_clean_up). */
-void share_release(struct authority *authority, uint32_t slot, const struct key *releaser);
-
 /* The released one among the payer and those above it; SLOT_NONE: there is none. */
 uint32_t share_find_released(const struct authority *authority, uint32_t payer);
 
@@ -42,23 +35,34 @@ uint32_t share_find_released(const struct authority *authority, uint32_t payer);
  * new actor or for one that is here; SLOT_NONE: there is room. */
 uint32_t share_find_full_of_actors(const struct authority *authority, uint32_t slot, bool is_new);
 
-/* There is a new one below `parent`. */
-void share_take_actor(struct authority *authority, uint32_t parent);
-
-/* It ended, and all below it with it. */
-void share_give_back_actors(struct authority *authority, uint32_t slot);
-
-/* The ended one counts on, as long as leases count for it. */
-void share_keep(struct authority *authority, uint32_t slot);
-
 /* Places are what the limits of actors and of capabilities both count. */
 enum share_table { SHARE_OF_LEASES, SHARE_OF_PLACES, SHARE_OF_OBJECTS, SHARE_OF_CELLS };
+
+static inline uint32_t share_less(uint32_t a, uint32_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+/* Its places are the live capabilities below it, and those that are kept. */
+static inline uint32_t share_taken(const struct capability *capability, enum share_table table)
+{
+    if (table == SHARE_OF_OBJECTS || table == SHARE_OF_CELLS)
+        return table == SHARE_OF_OBJECTS ? capability->n_objects : capability->n_cells;
+    return table == SHARE_OF_LEASES ? capability->n_leases
+                                    : capability->n_below + capability->n_kept;
+}
+
+/* 0: it has none of its own. */
+static inline uint32_t share_quota(const struct capability *capability, enum share_table table)
+{
+    if (table == SHARE_OF_OBJECTS || table == SHARE_OF_CELLS)
+        return OBJECT_CELLS_PER_LEASE * capability->leases_max;
+    return table == SHARE_OF_LEASES ? capability->leases_max : capability->actors_max;
+}
 
 /* May the capability, by itself, take `n` more objects or cells? */
 bool share_has_room(const struct authority *authority, enum share_table table, uint32_t slot,
                     uint32_t n);
-void share_set_objects(struct authority *authority, uint32_t slot, uint32_t n_objects,
-                       uint32_t n_cells);
 
 /* What the root can get of the table's `n_free` entries. */
 uint32_t share_free_for_root(const struct authority *authority, enum share_table table,
@@ -68,17 +72,6 @@ uint32_t share_free_for_root(const struct authority *authority, enum share_table
  */
 uint32_t share_left(const struct authority *authority, enum share_table table, uint32_t slot,
                     uint32_t n_free);
-
-/* For reports: the live child of a root that has no quota and takes up most. When that one shrinks,
- * another takes its place only at its own next change. SLOT_NONE: there is none. */
-uint32_t share_busiest(const struct authority *authority, enum share_table table, uint32_t *ret_n);
-/* What the capability takes up has changed. */
-void share_note_busy(struct authority *authority, enum share_table table, uint32_t slot);
-
-/* The roots or the limits have changed: divides the tables among the roots. */
-void share_divide(struct authority *authority);
-/* Its part for objects, which is not saved. */
-void share_divide_objects(struct authority *authority);
 
 /* Short cuts for a live capability: is the share still full that share_find_full, or
  * share_find_full_of_actors, last found for it? False says nothing. */

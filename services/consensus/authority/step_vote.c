@@ -1,9 +1,9 @@
 #include "services/consensus/authority/step_vote.h"
 
 #include "common/pure/governance/rules.h"
-#include "services/consensus/authority/member.h"
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/seat.h"
+#include "services/consensus/authority/type_owner.h"
 
 struct voter voter_of(const struct act *act, const struct type_version *version)
 {

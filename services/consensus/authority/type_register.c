@@ -8,10 +8,10 @@
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/rewind.h"
-#include "services/consensus/authority/root_acts.h"
 #include "services/consensus/authority/seat.h"
 #include "services/consensus/authority/step_vote.h"
 #include "services/consensus/authority/type.h"
+#include "services/consensus/authority/type_owner.h"
 #include "services/consensus/authority/validator_set.h"
 
 #define TYPE_TAG "apm2/type/1"
