@@ -3,6 +3,8 @@
 #include "common/pure/base/hash_many.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/lease_id.h"
+#include "common/pure/wire/wire_quick.h"
+#include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_prefetch.h"
 
 #define PREFIX_BYTES_MAX (sizeof(LEASE_TAG) + 1 + ID_BYTES_MAX)
@@ -77,6 +79,30 @@ void lease_ahead_prefetch(const struct authority *authority, const struct lease_
     slot_index_prefetch_chain(&authority->lease_table.index, hint->key_hash);
     if (!hash_is_zero(&hint->id))
         slot_index_prefetch_chain(&authority->lease_ids, hint->id_hash);
+}
+
+uint32_t lease_ahead_find(const struct act *act, struct span resource, struct hash *ret_key)
+{
+    const struct table *table = &act->authority->lease_table;
+    const struct lease_hint *hint = act->hint;
+
+    if (hint == NULL || hint->resource.size == 0 || hint->space != act->space ||
+        !quick_eq(hint->resource, resource)) {
+        *ret_key = lease_key(act->authority, act->space, resource);
+        return table_find(table, ret_key);
+    }
+    *ret_key = hint->key;
+    return slot_index_find_hashed(&table->index, &hint->key, hint->key_hash);
+}
+
+uint32_t lease_ahead_add_slot(const struct act *act, const struct hash *key)
+{
+    struct table *table = &act->authority->lease_table;
+    const struct lease_hint *hint = act->hint;
+
+    if (hint == NULL || hint->resource.size == 0 || !hash_eq(&hint->key, key))
+        return table_add(table, key);
+    return table_add_hashed(table, key, hint->key_hash);
 }
 
 /* Each pass reads what the one before has fetched. */

@@ -10,7 +10,6 @@
 
 #include "services/consensus/authority/admit.h"
 
-#define LEASE_TAG "apm2/lease/1"
 #define LEASE_AHEAD_MAX 16u
 
 struct lease_hint {
@@ -28,4 +27,9 @@ void lease_ahead_prepare(const struct act *act, const struct admit_event *events
 /* Shortly before the event's turn. */
 void lease_ahead_prefetch(const struct authority *authority, const struct lease_hint *hint);
 
+/* These use the act's hint where it fits. The first returns the slot of the resource's lease in the
+ * act's namespace, and its key. The second adds a slot for that key; SLOT_NONE: the table is full.
+ */
+uint32_t lease_ahead_find(const struct act *act, struct span resource, struct hash *ret_key);
+uint32_t lease_ahead_add_slot(const struct act *act, const struct hash *key);
 #endif

@@ -1,9 +1,10 @@
 #include "common/pure/event/lease_id.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/lease_entry.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/state_codec.h"
-#include "common/pure/governance/rules.h"
 
 CODEC_COVERS(struct lease, 192);
 CODEC_COVERS(struct place, 328);

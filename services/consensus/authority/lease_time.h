@@ -8,6 +8,12 @@
 
 #include "services/consensus/authority/state.h"
 
+/* When a lease ends that the act grants or renews for this long. */
+static inline uint64_t lease_end_after(const struct act *act, uint64_t ttl_ms)
+{
+    return act->time_ms > UINT64_MAX - ttl_ms ? UINT64_MAX : act->time_ms + ttl_ms;
+}
+
 /* A leader's clock may be ahead of the others. The holder keeps its lease until `expires_at_ms` by
  * its own clock, so others have to wait for longer: until this time. */
 uint64_t lease_free_after(const struct authority *authority, uint64_t expires_at_ms);

@@ -3,7 +3,6 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
-#include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/payer.h"
 #include "services/consensus/authority/share.h"
 
@@ -93,12 +92,4 @@ bool member_may_revoke(const struct act *act, uint32_t slot)
             capability_covers(authority, at, &need))
             return true;
     return false;
-}
-
-bool member_may_step_on(const struct act *act, const struct lease *lease)
-{
-    if (!member_space_is_joint(act->authority, act->space) || lease_may_release(act, lease))
-        return true;
-    const struct joint_name member = member_of_lease(act->authority, lease);
-    return member_includes(act, act->actor, &member);
 }

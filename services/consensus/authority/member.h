@@ -34,9 +34,6 @@ bool member_is_another(const struct authority *authority, uint32_t actor, uint32
  * revoke? A member thereby ends its own approvers' votes without waiting for T0. */
 bool member_may_revoke(const struct act *act, uint32_t slot);
 
-/* May the signer change a typed object that is bound to this lease? */
-bool member_may_step_on(const struct act *act, const struct lease *lease);
-
 static inline bool act_is_of_t0(const struct act *act)
 {
     return act->actor != SLOT_NONE &&

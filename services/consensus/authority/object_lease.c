@@ -1,11 +1,12 @@
 #include "services/consensus/authority/object_lease.h"
 
+#include "common/pure/governance/rules.h"
+#include "common/pure/event/cost.h"
 #include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/lease_rights.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/object.h"
 #include "services/consensus/authority/step_lapse.h"
-#include "common/pure/governance/rules.h"
-#include "common/pure/event/cost.h"
 
 uint32_t object_lease_first(const struct authority *authority, uint32_t lease)
 {

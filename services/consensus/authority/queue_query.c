@@ -2,6 +2,7 @@
 
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/lease_end.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/step_lapse.h"
 

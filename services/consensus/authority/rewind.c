@@ -2,7 +2,7 @@
 
 #include "common/pure/base/hash.h"
 #include "services/consensus/authority/capability_tree.h"
-#include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/lease_entry.h"
 #include "services/consensus/authority/lease_queue.h"
 #include "services/consensus/authority/lease_time.h"
 #include "services/consensus/authority/lease_wait.h"

@@ -3,6 +3,7 @@
 #include "common/pure/schema/approval_name.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/lease_rights.h"
 #include "services/consensus/authority/member.h"
 #include "services/consensus/authority/seat.h"
 #include "services/consensus/authority/step_lapse.h"
@@ -73,7 +74,7 @@ static bool is_leased_to_other_member(const struct act *act, uint32_t slot)
     const uint32_t lease =
         lease_find_id(act->authority, &act->authority->objects.all[slot].lease_id);
 
-    return lease != SLOT_NONE && !member_may_step_on(act, &act->authority->leases[lease]);
+    return lease != SLOT_NONE && !lease_may_step_on(act, &act->authority->leases[lease]);
 }
 
 /* A validator sees each request before it is ordered, so its member could take the id first. */
