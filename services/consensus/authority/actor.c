@@ -1,7 +1,6 @@
 #include "services/consensus/authority/actor.h"
 
 #include "common/pure/base/hash.h"
-#include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
 
 #define ACTOR_TAG "apm2/actor/1"

@@ -1,9 +1,9 @@
 /*
- * actor - the keys that may sign bundles.
+ * actor - finds the keys that may sign bundles, and their successors.
  *
- * Pure. An actor comes with its first capability and goes with its last, at the end of the block.
- * Its latest former keys are remembered as long as it is here, and so is its origin. They have room
- * of their own, so that a key can be replaced however many actors there are.
+ * Pure. An actor exists while it holds a capability. Its latest former keys are remembered as long
+ * as it is here, and so is its origin. They have room of their own, so that a key can be replaced
+ * however many actors there are. actor_change.h changes actors.
  */
 #ifndef APM2_AUTHORITY_ACTOR_H
 #define APM2_AUTHORITY_ACTOR_H

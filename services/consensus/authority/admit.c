@@ -4,16 +4,12 @@
 #include "common/pure/governance/rules.h"
 #include "common/pure/wire/wire_quick.h"
 #include "common/pure/event/refusal.h"
-#include "common/pure/event/cost.h"
+#include "common/pure/step/step.h"
 #include "services/consensus/authority/actor.h"
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/login.h"
 #include "services/consensus/authority/member.h"
 #include "services/consensus/authority/observations.h"
-#include "services/consensus/authority/root_acts.h"
-#include "services/consensus/authority/step_admit.h"
-#include "services/consensus/authority/type_query.h"
-#include "services/consensus/authority/type_register.h"
 #include "services/consensus/authority/validator.h"
 #include "services/consensus/authority/validator_set.h"
 
@@ -55,28 +51,24 @@ bool admit_makes_space(const struct bundle_view *bundle)
     return bundle->events.n == 1 && bundle_first_type(bundle) == EVENT_NamespaceCreated;
 }
 
-static struct admit_fault fault(enum outcome code, const char *field, const char *reason)
-{
-    return (struct admit_fault){code, field, reason};
-}
-
 static struct admit_fault check_type(const struct authority *authority, enum event_type type,
                                      const struct hash *schema)
 {
     if (type == EVENT_NONE)
-        return fault(OUTCOME_UNKNOWN_TYPE, "", "no such type");
+        return admit_fault_of(OUTCOME_UNKNOWN_TYPE, "", "no such type");
     const enum event_status status = event_info(type)->status;
     const uint64_t rules = event_rules(type);
     if (status == EVENT_LATER || (rules > 1 && rules > authority_next_rules(authority)))
-        return fault(OUTCOME_UNKNOWN_TYPE, "",
-                     REFUSAL_NEWER_RULES_TEXT " than those in force; see `apm2 consensus status`");
+        return admit_fault_of(OUTCOME_UNKNOWN_TYPE, "",
+                              REFUSAL_NEWER_RULES_TEXT
+                              " than those in force; see `apm2 consensus status`");
     if (status == EVENT_DERIVED)
-        return fault(OUTCOME_DERIVED_TYPE, "", "type made by execution only");
+        return admit_fault_of(OUTCOME_DERIVED_TYPE, "", "type made by execution only");
     if (status == EVENT_RETIRED)
-        return fault(OUTCOME_UNKNOWN_TYPE, "", event_retirement(type));
+        return admit_fault_of(OUTCOME_UNKNOWN_TYPE, "", event_retirement(type));
     if (hash_is_zero(schema) || !hash_eq(schema, &authority->schemas[type]))
-        return fault(OUTCOME_UNKNOWN_SCHEMA, "", "schema is not the one in force");
-    return fault(OUTCOME_APPLIED, "", "");
+        return admit_fault_of(OUTCOME_UNKNOWN_SCHEMA, "", "schema is not the one in force");
+    return admit_fault_of(OUTCOME_APPLIED, "", "");
 }
 
 bool admit_is_canonical(const struct wire_event *event)
@@ -126,34 +118,42 @@ void admit_read(struct span bytes, struct admit_event *ret_event)
             event_payload_decode(ret_event->type, record->payload, &ret_event->payload);
 }
 
+/* Is an event of no built-in type meant as a step of a registered one? */
+static bool step_is_meant(const struct authority *authority, const struct wire_event *event)
+{
+    return authority_next_rules(authority) >= RULES_TYPES && step_name_is_valid(event->type);
+}
+
 struct admit_fault admit_judge(const struct authority *authority, struct admit_event *event)
 {
     const struct wire_event *record = &event->record;
     const enum event_type type = event->type;
 
     if (!event->is_record)
-        return fault(OUTCOME_BAD_PAYLOAD, "", "not an event record");
+        return admit_fault_of(OUTCOME_BAD_PAYLOAD, "", "not an event record");
 
     struct admit_fault found = check_type(authority, type, &record->schema);
     event->is_step = found.code == OUTCOME_UNKNOWN_TYPE && step_is_meant(authority, record);
     if (found.code != OUTCOME_APPLIED)
         return found;
     if (!admit_is_canonical(record))
-        return fault(OUTCOME_BAD_PAYLOAD, "", ADMIT_NOT_CANONICAL);
+        return admit_fault_of(OUTCOME_BAD_PAYLOAD, "", ADMIT_NOT_CANONICAL);
     if (event->decoded.verdict != PAYLOAD_OK) {
         const char *flaw = event_has_edits(type) ? event_edits_flaw(type, record->payload) : NULL;
-        return fault(OUTCOME_BAD_PAYLOAD, flaw != NULL ? "changes" : event->decoded.field,
-                     flaw != NULL ? flaw : payload_verdict_text(event->decoded.verdict));
+        return admit_fault_of(OUTCOME_BAD_PAYLOAD, flaw != NULL ? "changes" : event->decoded.field,
+                              flaw != NULL ? flaw : payload_verdict_text(event->decoded.verdict));
     }
     if (!has_good_rights(event))
-        return fault(OUTCOME_BAD_PAYLOAD, "rights", "must be names like lease/issue");
+        return admit_fault_of(OUTCOME_BAD_PAYLOAD, "rights", "must be names like lease/issue");
     if (approval_is_needed(type) &&
         count_stray_approvals(authority->validators, event) > STRAY_APPROVALS_MAX)
-        return fault(OUTCOME_NOT_APPROVED, "approvals", "has too many by keys that decide nothing");
+        return admit_fault_of(OUTCOME_NOT_APPROVED, "approvals",
+                              "has too many by keys that decide nothing");
     if (type == EVENT_ObservationsAnchored &&
         !observations_are_signed(authority, &event->payload.ObservationsAnchored))
-        return fault(OUTCOME_NOT_APPROVED, "signatures", "must be those of a quorum of validators");
-    return fault(OUTCOME_APPLIED, "", "");
+        return admit_fault_of(OUTCOME_NOT_APPROVED, "signatures",
+                              "must be those of a quorum of validators");
+    return admit_fault_of(OUTCOME_APPLIED, "", "");
 }
 
 struct admit_fault admit_event(const struct authority *authority, struct span bytes,
@@ -205,113 +205,4 @@ bool admit_may_act(const struct act *act, const struct admit_event *event)
         .time_ms = act->time_ms,
     };
     return !admit_needs_right(event) || capability_allows(act->authority, &need);
-}
-
-static struct authority_refusal refuse_bundle(const struct bundle_view *bundle, enum outcome code,
-                                              const char *field)
-{
-    return (struct authority_refusal){code, bundle->events.n, field, ""};
-}
-
-static const char *bundle_field(enum outcome code)
-{
-    if (code == OUTCOME_UNKNOWN_ACTOR || code == OUTCOME_KEY_ROTATED_AWAY)
-        return "actor";
-    return code == OUTCOME_EXPIRED ? "expiry_height" : "nonce";
-}
-
-enum outcome authority_judge(const struct authority *authority, const struct wire_bundle_body *body,
-                             uint64_t height)
-{
-    uint32_t actor;
-    return admit_bundle(authority, body, height, &actor);
-}
-
-/* A bundle at the door. */
-struct visit {
-    uint32_t actor, space;
-    size_t n_checked; /* bytes of steps and definitions */
-    bool follows_approval;
-};
-
-/* Without the right, the outcome is NO_RIGHT whatever the definition is. */
-static bool may_register(const struct authority *authority, const struct visit *visit,
-                         const struct admit_event *event)
-{
-    const struct capability_need need = {.actor = visit->actor,
-                                         .space = visit->space,
-                                         .type = event->type,
-                                         .resource = admit_resource(event),
-                                         .time_ms = authority->time_ms};
-
-    return visit->space != SLOT_NONE && capability_allows(authority, &need);
-}
-
-/* Nobody pays for a bundle that is refused here, so the rest of a long one is left to execution. */
-static bool has_time_for(struct visit *visit, struct span bytes, struct span payload)
-{
-    visit->n_checked += (cost_passes(payload) - 1) * bytes.size;
-    bool has_time = visit->n_checked < TYPE_UNPAID_BYTES;
-
-    visit->n_checked += bytes.size;
-    return has_time;
-}
-
-/* A step whose definition is not here yet is passed on: this node may be behind, or the
- * registration may still be on its way. */
-static struct admit_fault admit_at_door(const struct authority *authority, struct visit *visit,
-                                        struct span bytes)
-{
-    UNCLEARED struct admit_event event;
-    struct admit_fault found = admit_event(authority, bytes, &event);
-
-    /* The state decides nothing about a root's act here: one refusal would stop all the others. */
-    if (visit->follows_approval)
-        return found.code != OUTCOME_APPLIED || root_acts_allow(event.type)
-                   ? found
-                   : fault(OUTCOME_NO_RIGHT, "", "a joint root cannot send this type");
-    visit->follows_approval = event.type == EVENT_RootActsApproved;
-    if (event.is_step && !has_time_for(visit, bytes, event.record.payload)) {
-        found = fault(OUTCOME_APPLIED, "", "");
-    } else if (event.is_step) {
-        UNCLEARED struct admit_step step;
-        const struct step_verdict verdict =
-            step_admit(authority, visit->space, &event.record, true, &step);
-        found = verdict.is_final ? verdict.fault : fault(OUTCOME_APPLIED, "", "");
-    }
-    if (found.code != OUTCOME_APPLIED)
-        return found;
-    if (visit->actor == SLOT_NONE)
-        return !event.is_step && admit_needs_no_actor(event.type) ? found
-                                                                  : fault(OUTCOME_NO_RIGHT, "", "");
-    if (event.is_step || event.type != EVENT_SchemaRegistered ||
-        visit->n_checked >= TYPE_UNPAID_BYTES || !may_register(authority, visit, &event))
-        return found;
-    visit->n_checked = TYPE_UNPAID_BYTES;
-    const struct admit_fault judged =
-        schema_admit(authority, visit->space, &event.payload.SchemaRegistered);
-    /* The other type may be retired in a block that this node has not executed yet. */
-    return judged.code == OUTCOME_SCHEMA_OVERLAPS && authority_next_rules(authority) >= RULES_TEAMS
-               ? found
-               : judged;
-}
-
-struct authority_refusal authority_admit(const struct authority *authority,
-                                         const struct bundle_view *bundle, uint64_t height)
-{
-    struct visit visit = {.space = authority_space(authority, bundle->body.space)};
-    enum outcome code = admit_bundle(authority, &bundle->body, height, &visit.actor);
-    if (code != OUTCOME_APPLIED)
-        return refuse_bundle(bundle, code, bundle_field(code));
-    if (visit.space == SLOT_NONE && !admit_makes_space(bundle))
-        return refuse_bundle(bundle, OUTCOME_UNKNOWN_NAMESPACE, "namespace");
-
-    size_t cursor = 0;
-    struct span bytes;
-    for (uint32_t i = 0; blobs_next(&bundle->events, &cursor, &bytes); i++) {
-        const struct admit_fault found = admit_at_door(authority, &visit, bytes);
-        if (found.code != OUTCOME_APPLIED)
-            return (struct authority_refusal){found.code, i, found.field, found.reason};
-    }
-    return (struct authority_refusal){OUTCOME_APPLIED, bundle->events.n, "", ""};
 }

@@ -40,6 +40,12 @@ struct admit_fault {
     const char *reason;
 };
 
+static inline struct admit_fault admit_fault_of(enum outcome code, const char *field,
+                                                const char *reason)
+{
+    return (struct admit_fault){code, field, reason};
+}
+
 /* Type, schema, canonicalizer, payload and whose approvals it has. ret_event means nothing unless
  * APPLIED. */
 struct admit_fault admit_event(const struct authority *authority, struct span bytes,

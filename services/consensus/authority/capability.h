@@ -12,10 +12,11 @@
 
 #include "services/consensus/authority/state.h"
 
-/* Does the actor own this one or one above it, and is what it owns live? */
-bool capability_owns_from(const struct authority *authority, uint32_t actor, uint32_t slot);
-
 struct hash capability_key(const struct authority *authority, uint32_t space, struct span id);
+uint32_t capability_find(const struct authority *authority, uint32_t space, struct span id);
+/* Finds the capability that an event names. Any outcome but APPLIED says why it can be neither used
+ * nor ended. */
+enum outcome capability_look_up(const struct act *act, struct span id, uint32_t *ret_slot);
 
 struct rights capability_rights(const struct authority *authority,
                                 const struct capability *capability);
@@ -31,6 +32,9 @@ static inline bool capability_is_login(const struct capability *capability)
     return capability->login_size > 0;
 }
 
+/* Does the actor own this one or one above it, and is what it owns live? */
+bool capability_owns_from(const struct authority *authority, uint32_t actor, uint32_t slot);
+
 /* The present era of the root above this capability. */
 static inline uint32_t root_era(const struct authority *authority, uint32_t slot)
 {
@@ -41,11 +45,6 @@ static inline bool root_has_ended(const struct authority *authority, const struc
 {
     return lease->era != root_era(authority, lease->payer);
 }
-
-uint32_t capability_find(const struct authority *authority, uint32_t space, struct span id);
-/* Finds the capability that an event names. Any outcome but APPLIED says why it can be neither used
- * nor ended. */
-enum outcome capability_look_up(const struct act *act, struct span id, uint32_t *ret_slot);
 
 static inline bool capability_allows_type(const struct capability *capability, enum event_type type)
 {
@@ -70,7 +69,7 @@ struct capability_need {
 };
 /* Neither it nor one above it was revoked, and its time is not over. */
 bool capability_is_live(const struct authority *authority, uint32_t slot, uint64_t time_ms);
-/* All checks of capability_covers but the dear one, which compares the text of a step's right. */
+/* All checks of capability_covers but the costly one, which compares the text of a step's right. */
 bool capability_may_cover(const struct authority *authority, uint32_t slot,
                           const struct capability_need *need);
 bool capability_covers(const struct authority *authority, uint32_t slot,

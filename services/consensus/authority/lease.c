@@ -1,9 +1,5 @@
 #include "services/consensus/authority/lease.h"
 
-#include "common/pure/base/hash.h"
-#include "common/pure/governance/rules.h"
-#include "common/pure/wire/wire_quick.h"
-
 struct hash lease_key(const struct authority *authority, uint32_t space, struct span resource)
 {
     return entry_key(LEASE_TAG, name_span(&authority->spaces[space]), resource);

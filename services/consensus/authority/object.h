@@ -1,9 +1,7 @@
 /*
- * object - named values: their table, and the operations from which events are made.
+ * object - finds named values in their table.
  *
- * Pure; private to this directory. One object per (namespace, name). Nothing here checks a right to
- * a name, or an expected revision. Every change keeps the root, the undo log, the ordered index and
- * the shares in step.
+ * Pure. There is one object per (namespace, name). object_change.h changes them.
  */
 #ifndef APM2_AUTHORITY_OBJECT_H
 #define APM2_AUTHORITY_OBJECT_H
@@ -32,17 +30,6 @@ static inline struct span object_lease(const struct authority *authority, uint32
 struct object_fact object_fact_at(const struct authority *authority, uint32_t slot,
                                   uint8_t buffer[OBJECT_VALUE_MAX]);
 
-/* ---- leases ---- */
-
-/* The lease on which the act's signer may put an object: one that it may release. A zero id means
- * the lease that is held now. LEASE_LOST, LEASE_NOT_HOLDER or APPLIED. */
-enum outcome object_find_lease(const struct act *act, struct span resource, const struct hash *id,
-                               uint32_t *ret_lease);
-/* False: the object is on a live lease that the act's signer may not release. */
-bool object_is_open_to(const struct act *act, uint32_t slot);
-
-/* ---- changes ---- */
-
 /* A put or a delete. */
 struct object_plan {
     struct span name;
@@ -59,25 +46,5 @@ struct object_plan {
 /* With `key` and `slot` looked up, and without a lease. */
 struct object_plan object_plan_of(const struct authority *authority, uint32_t space,
                                   struct span name);
-
-/* Carries out up to OBJECT_WRITES_MAX plans for different names, with the revision of the act's
- * record. If there is no room for all, nothing changes: STATE_FULL, OBJECT_SHARE_FULL or
- * OBJECT_LEASE_FULL. No record is derived. */
-enum outcome object_apply(const struct act *act, struct object_plan *plans, uint32_t n);
-/* Returns what object_apply would, and changes nothing. */
-enum outcome object_check_room(struct authority *authority, struct object_plan *plans, uint32_t n);
-/* Takes the object out of the counts of the room and of its lease, or puts it back. Only
- * object_check_room may run in between. */
-void object_set_counted(struct authority *authority, uint32_t slot, bool is_counted);
-
-/* Gives the object a new revision with the same value and payers. */
-void object_touch(struct authority *authority, uint32_t slot, uint64_t revision, bool leaves_lease);
-void object_remove(struct authority *authority, uint32_t slot);
-/* The same with a derived ObjectExpired. */
-void object_expire(struct authority *authority, struct derived *derived, uint32_t slot);
-
-/* For a loaded entry, whose other fields are set: stores its texts and its value. */
-void object_store(struct authority *authority, uint32_t slot, struct span name, struct span lease,
-                  struct span value);
 
 #endif

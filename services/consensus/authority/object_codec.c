@@ -1,6 +1,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/object.h"
+#include "services/consensus/authority/object_change.h"
 #include "services/consensus/authority/object_lease.h"
 #include "services/consensus/authority/object_share.h"
 #include "services/consensus/authority/share_count.h"

@@ -23,7 +23,4 @@ void object_lease_leave(struct authority *authority, uint32_t slot);
 /* For every lease that leaves its table. */
 void object_lease_on_end(struct authority *authority, uint32_t lease);
 
-/* Ends at most `max` orphans, the oldest first. Returns how many. */
-uint32_t object_lease_sweep(struct authority *authority, struct derived *derived, uint32_t max);
-
 #endif

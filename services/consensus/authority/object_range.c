@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "services/consensus/authority/leased_object.h"
 #include "services/consensus/authority/object.h"
+#include "services/consensus/authority/object_change.h"
 
 static void begin(struct name_cursor *cursor, const struct act *act, const struct name_range *range)
 {

@@ -2,8 +2,10 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
-#include "services/consensus/authority/type.h"
+#include "services/consensus/authority/leased_object.h"
+#include "services/consensus/authority/object_change.h"
 #include "services/consensus/authority/object_range.h"
+#include "services/consensus/authority/type.h"
 
 /* An event on its way through the checks. */
 struct writing {

@@ -43,10 +43,12 @@ static enum outcome judge_step(const struct act *act, const struct wire_event *e
 
     /* The signer's own registration of the type may still be on its way. */
     if (found.fault.code != OUTCOME_APPLIED)
-        return !found.is_final && seat_is_owner(act, step.envelope.resource) ? OUTCOME_APPLIED
-                                                                             : found.fault.code;
-    if (step.envelope.vote == STEP_VOTE_CANCEL && seat_is_owner(act, type_prefix(step.type)) &&
-        member_may_govern(act, step.type))
+        return !found.is_final && type_owner_may_register(act, step.envelope.resource)
+                   ? OUTCOME_APPLIED
+                   : found.fault.code;
+    if (step.envelope.vote == STEP_VOTE_CANCEL &&
+        type_owner_may_register(act, type_prefix(step.type)) &&
+        type_owner_may_govern(act, step.type))
         return OUTCOME_APPLIED;
     if (definition_step(step.type->newest->definition, step.number).needs_approval)
         return judge_approver(act, step.type);

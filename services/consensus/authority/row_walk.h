@@ -8,22 +8,10 @@
 #ifndef APM2_AUTHORITY_ROW_WALK_H
 #define APM2_AUTHORITY_ROW_WALK_H
 
-#include "common/pure/read/row.h"
-#include "services/consensus/authority/authority.h"
+#include "services/consensus/authority/row_view.h"
 
 /* One walk through the past looks at so many slots. */
 #define ROW_WALK_SLOTS 8192u
-
-union row_view {
-    struct lease_view lease;
-    struct capability_view capability;
-    struct actor_view actor;
-};
-
-/* These borrow from the view. */
-struct row row_of_lease(const struct lease_view *lease);
-struct row row_of_capability(const struct capability_view *capability);
-struct row row_of_actor(const struct actor_view *actor);
 
 struct row_search {
     enum row_table table;

@@ -4,6 +4,7 @@
 #include "common/pure/wire/wire_quick.h"
 #include "services/consensus/authority/indirect_end.h"
 #include "services/consensus/authority/lease_time.h"
+#include "services/consensus/authority/view.h"
 
 #define NUMBER(field, value) [ROW_##field] = {.number = (value)}
 #define BYTES(field, value) [ROW_##field] = {.bytes = (value)}

@@ -4,13 +4,8 @@
 #ifndef APM2_AUTHORITY_ROWS_H
 #define APM2_AUTHORITY_ROWS_H
 
-#include "services/consensus/authority/row_walk.h"
+#include "services/consensus/authority/row_view.h"
 #include "services/consensus/authority/state.h"
-
-/* query.c */
-struct lease_view view_lease(const struct authority *authority, uint32_t slot);
-struct capability_view view_capability(const struct authority *authority, uint32_t slot);
-struct actor_view view_actor(const struct authority *authority, uint32_t slot);
 
 const struct table *rows_table(const struct authority *authority, enum row_table table);
 /* Of a slot in use. Actors count as the kernel's. */

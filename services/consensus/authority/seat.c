@@ -224,7 +224,7 @@ static void offer(const struct act *act, struct type *type, uint32_t i, uint32_t
     struct approver_seat *seat = &type->newest->seats[i], offered = seat_on(authority, type, slot);
     const bool has_capability = seat->kind >= SEAT_OF_CAPABILITY;
     const bool is_vacant = has_capability && !is_held(authority, type->space, seat, key);
-    if (has_capability && !(is_by_owner && member_may_govern(act, type)))
+    if (has_capability && !(is_by_owner && type_owner_may_govern(act, type)))
         return;
     if (is_vacant ? seat->kind == SEAT_OF_POLICY &&
                         authority->capabilities[slot].prefix_size != type->prefix_size
@@ -249,7 +249,8 @@ void seats_note_grant(const struct act *act, struct span id)
     if (!policy_rights_are_for_voting(capability_rights_text(authority, capability)))
         return;
     /* No prefix begins with a blank, so only a capability for all names covers that. */
-    const bool is_by_owner = seat_is_owner(act, prefix.size > 0 ? prefix : span_of(" ", 1));
+    const bool is_by_owner =
+        type_owner_may_register(act, prefix.size > 0 ? prefix : span_of(" ", 1));
     for (uint32_t i = 0; i < shelf->n_types; i++) {
         struct type *type = shelf->types[i];
         uint32_t bits =

@@ -1,7 +1,5 @@
 #include "services/consensus/authority/share.h"
 
-#include "common/pure/base/must.h"
-
 uint32_t share_above(const struct authority *authority, uint32_t slot)
 {
     const struct capability *capability = &authority->capabilities[slot];

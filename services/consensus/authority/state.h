@@ -1,5 +1,5 @@
 /*
- * state - the parts of struct authority; private to this directory.
+ * state - the parts of struct authority, and how a change enters the state root.
  *
  * The authority root is a hash over every change of every entry since genesis, in the order of
  * execution. Code that changes an entry has to put it again; for actors this happens once a block,

@@ -5,11 +5,6 @@
 
 _Static_assert(COST_PASSES_MAX == DEFINITION_PASSES_MAX, "a step can pay for any schema");
 
-bool step_is_meant(const struct authority *authority, const struct wire_event *event)
-{
-    return authority_next_rules(authority) >= RULES_TYPES && step_name_is_valid(event->type);
-}
-
 static struct step_verdict final(enum outcome code, const char *field, const char *reason)
 {
     return (struct step_verdict){{code, field, reason}, true};

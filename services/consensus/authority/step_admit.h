@@ -26,9 +26,6 @@ struct step_verdict {
     bool is_final; /* no later registration changes a refusal */
 };
 
-/* Is this event to be judged as a step under the rules in force? */
-bool step_is_meant(const struct authority *authority, const struct wire_event *event);
-
 /* With `explains`, the texts of a fault name the field, and are valid until the next call. `space`
  * may be SLOT_NONE. ret_step means nothing unless APPLIED. */
 struct step_verdict step_admit(const struct authority *authority, uint32_t space,

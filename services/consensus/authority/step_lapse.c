@@ -2,7 +2,7 @@
 
 #include "services/consensus/authority/lease.h"
 #include "services/consensus/authority/lease_time.h"
-#include "services/consensus/authority/object.h"
+#include "services/consensus/authority/object_change.h"
 #include "services/consensus/authority/rewind.h"
 #include "services/consensus/authority/step_vote.h"
 #include "services/consensus/authority/token.h"

@@ -179,8 +179,9 @@ enum outcome vote_judge(const struct act *act, const struct step_envelope *envel
     if (type == NULL) /* it is retired, and its last object has just lapsed */
         return OUTCOME_VOTE_TOO_LATE;
     const struct voter voter = voter_of(act, type->newest);
-    const bool is_owner = vote == STEP_VOTE_CANCEL && seat_is_owner(act, type_prefix(type)) &&
-                          member_may_govern(act, type);
+    const bool is_owner = vote == STEP_VOTE_CANCEL &&
+                          type_owner_may_register(act, type_prefix(type)) &&
+                          type_owner_may_govern(act, type);
     enum outcome outcome = is_owner ? OUTCOME_APPLIED : voter_judge(act, type, voter);
     if (outcome != OUTCOME_APPLIED)
         return outcome;

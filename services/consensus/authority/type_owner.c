@@ -4,7 +4,7 @@
 #include "services/consensus/authority/capability.h"
 #include "services/consensus/authority/member.h"
 
-bool seat_is_owner(const struct act *act, struct span name)
+bool type_owner_may_register(const struct act *act, struct span name)
 {
     const struct capability_need need = {.actor = act->actor,
                                          .space = act->space,
@@ -15,7 +15,7 @@ bool seat_is_owner(const struct act *act, struct span name)
     return capability_allows(act->authority, &need);
 }
 
-bool member_may_govern(const struct act *act, const struct type *type)
+bool type_owner_may_govern(const struct act *act, const struct type *type)
 {
     const struct type_origin *origin = &type->newest->origin;
     const struct capability *all = act->authority->capabilities;

@@ -9,10 +9,10 @@
 #include "services/consensus/authority/type.h"
 
 /* May the act's signer register a version for this name? */
-bool seat_is_owner(const struct act *act, struct span name);
+bool type_owner_may_register(const struct act *act, struct span name);
 
 /* A type belongs to the root or member that registered its newest version. May the signer, given
  * the right `schema/register`, change this type and cancel its approvals? */
-bool member_may_govern(const struct act *act, const struct type *type);
+bool type_owner_may_govern(const struct act *act, const struct type *type);
 
 #endif

@@ -253,7 +253,7 @@ static enum outcome judge_turn(const struct act *act, const struct type *type,
         return object_exists_below(act->authority, act->space, asked->resource)
                    ? OUTCOME_SCHEMA_PREFIX_IN_USE
                    : OUTCOME_APPLIED;
-    if (!member_may_govern(act, type))
+    if (!type_owner_may_govern(act, type))
         return OUTCOME_SCHEMA_NOT_OWNER;
     if (!hash_eq(&asked->replaces, &type->newest->digest))
         return OUTCOME_SCHEMA_CHANGED;

@@ -2,16 +2,13 @@
 
 #include "common/pure/base/must.h"
 #include "services/consensus/authority/heir_changes.h"
-#include "services/consensus/authority/object.h"
 #include "services/consensus/authority/rows.h"
 #include "services/consensus/authority/token.h"
 #include "services/consensus/authority/validator_set.h"
 
-_Static_assert(ROWS_BYTES_MAX <= UNDO_ENTRY_BYTES_MAX &&
-                   OBJECT_FACT_HEAD_MAX + OBJECT_CELL_BYTES <= UNDO_ENTRY_BYTES_MAX,
-               "an entry holds any row or fact");
+_Static_assert(ROWS_BYTES_MAX <= UNDO_ENTRY_BYTES_MAX, "an entry holds any row");
 
-static void add_entry(struct authority *authority, struct undo_log *log, struct undo_entry *entry)
+void undo_add(struct authority *authority, struct undo_log *log, struct undo_entry *entry)
 {
     entry->height = log->height;
     entry->time_ms = (uint32_t)authority->time_ms;
@@ -45,7 +42,7 @@ void undo_end_block(struct authority *authority, const struct derived *derived)
                                    .writer = UNDO_EVERYONE,
                                    .table = UNDO_RECORDS,
                                    .space = (uint8_t)space};
-        add_entry(authority, log, &entry);
+        undo_add(authority, log, &entry);
     }
 }
 
@@ -88,7 +85,7 @@ void undo_note_new(struct authority *authority, enum row_table table, uint32_t s
         writer_bin(&writer, capability_id(authority, &authority->capabilities[slot]));
     entry.change = UNDO_CREATED;
     entry.size = (uint16_t)writer.size;
-    add_entry(authority, log, &entry);
+    undo_add(authority, log, &entry);
 }
 
 void undo_note_row(struct authority *authority, enum row_table table, uint32_t slot)
@@ -101,47 +98,5 @@ void undo_note_row(struct authority *authority, enum row_table table, uint32_t s
     entry.change = UNDO_REPLACED;
     entry.size = (uint16_t)rows_write(authority, table, slot, undo_store_next_bytes(&log->store));
     MUST(entry.size > 0);
-    add_entry(authority, log, &entry);
-}
-
-static void add_object(struct authority *authority, uint32_t slot, struct undo_entry *entry)
-{
-    struct undo_log *log = authority->objects.undo;
-    const struct object *object = &authority->objects.all[slot];
-    struct object_fact fact = object_fact_at(authority, slot, NULL);
-    struct writer writer = writer_of(undo_store_next_bytes(&log->store), UNDO_ENTRY_BYTES_MAX);
-    UNCLEARED uint8_t value[OBJECT_CELL_BYTES];
-
-    fact.omits_value = object->size > OBJECT_CELL_BYTES;
-    if (!fact.omits_value)
-        fact.value =
-            object_cells_read(&authority->objects.cells, object->first_cell, object->size, value);
-    object_fact_write(&fact, &writer);
-    MUST(!writer.overflow);
-    entry->size = (uint16_t)writer.size;
-    add_entry(authority, log, entry);
-}
-
-void undo_note_object(struct authority *authority, uint32_t slot, enum undo_change change)
-{
-    const struct object *object = &authority->objects.all[slot];
-    bool ends_value = change == UNDO_REPLACED || change == UNDO_REMOVED;
-    struct undo_entry entry = {
-        .reference = object->revision,
-        .slot = object->first_cell,
-        .value_size = object->size,
-        .writer = (uint16_t)(object->payers.slots[object->payers.n > 1] % UNDO_WRITERS),
-        .table = UNDO_OBJECTS,
-        .space = object->space,
-        .change = (uint8_t)change,
-        .owns_cells = ends_value && object->size > OBJECT_CELL_BYTES,
-    };
-    /* No height shows a revision that this block has made and now replaces. */
-    bool is_unseen =
-        object->revision > token_of(authority, authority->undo->n_records[object->space]);
-
-    if (!is_unseen || entry.owns_cells || change == UNDO_REMOVED)
-        add_object(authority, slot, &entry);
-    if (ends_value && !entry.owns_cells)
-        object_cells_remove(&authority->objects.cells, object->first_cell);
+    undo_add(authority, log, &entry);
 }

@@ -5,10 +5,6 @@
  * empty. An entry holds a row as it was before one of its facts changed, or says that a slot was
  * free. Details, such as the end of a lease, change without an entry. undo_store.h says what is
  * forgotten when. Objects have a log of their own, so that large values do not push out leases.
- *
- * A value of more than one cell is never copied. Entries point to its cells, and the entry of the
- * change that ends the value owns them. Older entries that point to them are useless without that
- * one, because a read of the name then fails.
  */
 #ifndef APM2_AUTHORITY_UNDO_LOG_H
 #define APM2_AUTHORITY_UNDO_LOG_H
@@ -45,9 +41,8 @@ static inline void undo_note_new_members(struct authority *authority)
 /* Once the new row has its name and its payer. */
 void undo_note_new(struct authority *authority, enum row_table table, uint32_t slot);
 
-/* After an object has got its name and its payers; before it changes or is removed. UNDO_REPLACED
- * and UNDO_REMOVED take over the cells of its value. */
-void undo_note_object(struct authority *authority, uint32_t slot, enum undo_change change);
+/* Adds the entry to one of the two logs, with the height and the time of the present block. */
+void undo_add(struct authority *authority, struct undo_log *log, struct undo_entry *entry);
 
 uint64_t undo_reference(const struct hash *key);
 
