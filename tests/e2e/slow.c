@@ -5,7 +5,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
-#include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/lookup/lease.h"
 #include "services/consensus/payload/payload.h"
 
 enum outcome real_issue(const struct act *act) __asm__("__real_lease_issue");

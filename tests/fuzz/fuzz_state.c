@@ -1,7 +1,7 @@
 /* A saved state. One that loads saves to the same bytes, and every query of it comes to an end. */
 #include <sys/mman.h>
 
-#include "services/consensus/authority/object_query.h"
+#include "services/consensus/authority/query/object_query.h"
 #include "services/consensus/replica/replica_state.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/state_bytes.h"

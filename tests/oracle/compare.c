@@ -1,10 +1,10 @@
 #include <inttypes.h>
 
 #include "common/platform/os/mem.h"
-#include "services/consensus/authority/actor.h"
-#include "services/consensus/authority/observations.h"
-#include "services/consensus/authority/queue_query.h"
-#include "services/consensus/authority/row_walk.h"
+#include "services/consensus/authority/lookup/actor.h"
+#include "services/consensus/authority/governance/observations.h"
+#include "services/consensus/authority/query/queue_query.h"
+#include "services/consensus/authority/query/row_walk.h"
 #include "tests/oracle/compare.h"
 #include "tests/oracle/model/attempt.h"
 

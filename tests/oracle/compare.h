@@ -6,8 +6,8 @@
 #ifndef APM2_ORACLE_COMPARE_H
 #define APM2_ORACLE_COMPARE_H
 
-#include "services/consensus/authority/execute.h"
-#include "services/consensus/authority/object_query.h"
+#include "services/consensus/authority/block/execute.h"
+#include "services/consensus/authority/query/object_query.h"
 #include "tests/oracle/model/model.h"
 
 /* Returns from the calling function if the comparison has found a difference. */

@@ -1,5 +1,5 @@
 /* Compares versions of types, their approvers, the votes on requests, and the names of keys. */
-#include "services/consensus/authority/type_query.h"
+#include "services/consensus/authority/query/type_query.h"
 #include "tests/oracle/compare.h"
 #include "tests/oracle/model/attempt.h"
 

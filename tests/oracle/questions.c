@@ -2,9 +2,9 @@
 #include <inttypes.h>
 
 #include "common/platform/os/mem.h"
-#include "services/consensus/authority/queue_query.h"
-#include "services/consensus/authority/row_walk.h"
-#include "services/consensus/authority/type_query.h"
+#include "services/consensus/authority/query/queue_query.h"
+#include "services/consensus/authority/query/row_walk.h"
+#include "services/consensus/authority/query/type_query.h"
 #include "tests/oracle/trial.h"
 
 static const char *ask_about_rights(const struct authority *authority, struct draw *draw)

@@ -6,8 +6,8 @@
 #include "common/pure/base/must.h"
 #include "common/pure/ledger/records.h"
 #include "common/pure/object/object_edit.h"
-#include "services/consensus/authority/permit.h"
-#include "services/consensus/authority/row_walk.h"
+#include "services/consensus/authority/submission/permit.h"
+#include "services/consensus/authority/query/row_walk.h"
 #include "tests/oracle/trial.h"
 #include "tests/support/state_bytes.h"
 

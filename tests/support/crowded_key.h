@@ -7,7 +7,7 @@
 #ifndef APM2_TESTS_CROWDED_KEY_H
 #define APM2_TESTS_CROWDED_KEY_H
 
-#include "services/consensus/authority/capability_tree.h"
+#include "services/consensus/authority/capability/capability_tree.h"
 #include "tests/support/object_rig.h"
 
 #define CROWDED 100u /* the actor */

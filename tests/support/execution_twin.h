@@ -11,7 +11,7 @@
 #include <check.h>
 #include <sys/mman.h>
 
-#include "services/consensus/authority/execute.h"
+#include "services/consensus/authority/block/execute.h"
 #include "tests/support/state_bytes.h"
 
 #define TWIN_STATE_BYTES_MAX (48u * KIB)

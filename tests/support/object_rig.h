@@ -4,7 +4,7 @@
 #ifndef APM2_TESTS_OBJECT_RIG_H
 #define APM2_TESTS_OBJECT_RIG_H
 
-#include "services/consensus/authority/object_query.h"
+#include "services/consensus/authority/query/object_query.h"
 #include "tests/support/authority_blocks.h"
 
 /* Values are parts of these bytes, so two that begin at different places differ. */

@@ -3,7 +3,7 @@
 #define APM2_TESTS_QUEUE_RIG_H
 
 #include "common/pure/event/lease_id.h"
-#include "services/consensus/authority/queue_query.h"
+#include "services/consensus/authority/query/queue_query.h"
 #include "tests/support/lease_rig.h"
 
 #define HOUR_MS UINT64_C(3600000)

@@ -4,7 +4,7 @@
 #ifndef APM2_TESTS_STATE_BYTES_H
 #define APM2_TESTS_STATE_BYTES_H
 
-#include "services/consensus/authority/codec.h"
+#include "services/consensus/authority/base/codec.h"
 
 struct state_bytes {
     uint8_t *data;

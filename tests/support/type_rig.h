@@ -10,7 +10,7 @@
 #include "common/platform/schema/value_json.h"
 #include "common/pure/schema/definition.h"
 #include "common/pure/step/step.h"
-#include "services/consensus/authority/type_query.h"
+#include "services/consensus/authority/query/type_query.h"
 #include "tests/support/object_rig.h"
 
 #define EXPECT(call, outcome)                                                                      \

@@ -7,7 +7,7 @@
 #define APM2_TESTS_VALIDATORS_WORLD_H
 
 #include "common/pure/event/approval.h"
-#include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/governance/validator.h"
 
 #include "tests/support/authority_world.h"
 #include "tests/support/unit.h"

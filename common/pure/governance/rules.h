@@ -10,8 +10,8 @@
 #include <stdint.h>
 
 /* Each version after the first is named for what it brings. */
-#define RULES_PROMPT_CLEANUP 2u /* new leases free those that are over (authority/lease.c) */
-#define RULES_QUEUES 3u         /* waiters get a lease in order (authority/lease_wait.h) */
+#define RULES_PROMPT_CLEANUP 2u /* new leases free those that are over (authority/lookup/lease.c) */
+#define RULES_QUEUES 3u         /* waiters get a lease in order (authority/apply/lease_wait.h) */
 
 /* From these rules on a recovery expires, may seat new keys, and raises all tokens (EPOCH 7). */
 #define RULES_RECOVERY 3u
@@ -31,7 +31,7 @@
 /* From these rules on the state holds objects, and their events have a surcharge (cost.h). */
 #define RULES_OBJECTS 3u
 
-/* From these rules on, types can be registered, and their steps are executed (authority/type.h). */
+/* From these rules on, types can be registered, and their steps are executed (authority/type/type.h). */
 #define RULES_TYPES 3u
 
 /* Every node reads the message `batch`. */
@@ -41,11 +41,11 @@
 #define RULES_AWAITED_OUTCOMES 4u
 
 /* From these rules on an expected range needs the right for all its names
- * (authority/object_write.c), and searches of capabilities have a surcharge (cost.c). */
+ * (authority/apply/object_write.c), and searches of capabilities have a surcharge (cost.c). */
 #define RULES_TENANTS 4u
 
 /* From these rules on types can be extended and retired, keys have names, and a yes can be lost or
- * taken back (authority/type_register.h, key_name.h, seat.h, step_vote.h). */
+ * taken back (authority/apply/type_register.h, key_name.h, seat.h, step_vote.h). */
 #define RULES_TEAMS 4u
 /* A program that knows these rules also serves history_request, under any rules in force. */
 #define RULES_HISTORY_KNOWN 4u
@@ -53,11 +53,11 @@
 /* Every node knows filters of folders (stream_filter.h). */
 #define RULES_FOLDERS 4u
 /* From these rules on objects may be large, validators evaluate transactions, and the objects of a
- * lease end at one revision (authority/object_write.h). */
+ * lease end at one revision (authority/apply/object_write.h). */
 #define RULES_TRANSACTIONS 4u
-/* From these rules on a lease may have grace (authority/lease_grace.h). */
+/* From these rules on a lease may have grace (authority/lease/lease_grace.h). */
 #define RULES_GRACE 4u
-/* From these rules on T0 can raise all revisions (authority/token.h). */
+/* From these rules on T0 can raise all revisions (authority/state/token.h). */
 #define RULES_RAISED_REVISIONS 4u
 /* Every node answers a stream's question with "wakes" as soon as it has any new record. */
 #define RULES_WAKING 4u
@@ -68,29 +68,29 @@
 /* From these rules on observations merge alike in any order (observe/merge.h), and the cuts of
  * anchors are sealed. */
 #define RULES_LAWFUL_MERGE 5u
-/* From these rules on an actor's first key is kept through its own rotations (authority/actor.h).
+/* From these rules on an actor's first key is kept through its own rotations (authority/lookup/actor.h).
  */
 #define RULES_ORIGINS 5u
 
-/* From these rules on a namespace can be joint (authority/member.h, root_acts.h). */
+/* From these rules on a namespace can be joint (authority/lookup/member.h, root_acts.h). */
 #define RULES_JOINT 5u
 /* From these rules on a policy may ask groups of approvers, and a vote follows its approver's own
- * rotations (authority/seat.h). */
+ * rotations (authority/type/seat.h). */
 #define RULES_APPROVER_GROUPS 5u
 #define RULES_LASTING_SEATS 5u
 /* From these rules on the ledger names the party of each lease, and every node can tell it in a
  * stream (stream/stream_party.h). */
 #define RULES_PARTIES 5u
-/* From these rules on a capability can be a login (authority/login.h). */
+/* From these rules on a capability can be a login (authority/lookup/login.h). */
 #define RULES_LOGINS 5u
 
 /* From these rules on one assignment sets the room (room.h), genesis may set the limits of objects,
- * and an event can use all the room that its own deletes free (authority/object_write.c). */
+ * and an event can use all the room that its own deletes free (authority/apply/object_write.c). */
 #define RULES_ROOM 5u
-/* From these rules on T0 can raise all revisions to a number of its choice (authority/token.h). */
+/* From these rules on T0 can raise all revisions to a number of its choice (authority/state/token.h). */
 #define RULES_CHOSEN_REVISIONS 5u
 /* From these rules on a `oneOf` without a required tag can be widened (schema/union_cover.c), and a
- * retirement takes none of a namespace's room for types (authority/type.h). */
+ * retirement takes none of a namespace's room for types (authority/type/type.h). */
 #define RULES_UNTAGGED_UNIONS 5u
 #define RULES_FREE_RETIREMENT 5u
 

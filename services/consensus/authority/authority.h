@@ -21,7 +21,7 @@
 #include "common/pure/governance/parameter.h"
 #include "common/pure/ledger/ledger.h"
 #include "common/pure/stream/eras.h"
-#include "services/consensus/authority/arena.h"
+#include "services/consensus/authority/base/arena.h"
 #include "common/pure/event/joint.h"
 
 /* Parameters; 0 = the default. T0 may raise all but `expiry_heights_max`. */

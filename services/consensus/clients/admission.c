@@ -5,7 +5,7 @@
 #include "common/platform/os/log.h"
 #include "common/pure/base/bucket.h"
 #include "common/pure/event/outcome.h"
-#include "services/consensus/authority/permit.h"
+#include "services/consensus/authority/submission/permit.h"
 #include "common/pure/event/refusal.h"
 
 /* Nobody pays for a refused bundle, although its checks may take as long as its execution. So a

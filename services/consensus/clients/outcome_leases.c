@@ -4,8 +4,8 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "services/consensus/authority/lease_prefetch.h"
-#include "services/consensus/authority/type_query.h"
+#include "services/consensus/authority/apply/lease_prefetch.h"
+#include "services/consensus/authority/query/type_query.h"
 
 /* No record is larger. That of a lease has two hashes, two numbers and a holder's name. */
 #define LEASE_BYTES_MAX (STEP_NOTE_BYTES_MAX + 16u)

@@ -6,7 +6,7 @@
  * as pieces of `events` with an `offset` and the whole `size`: a msgpack bin for each event record,
  * beginning with the RootActsApproved. */
 #include "common/platform/json/json_field.h"
-#include "services/consensus/authority/permit.h"
+#include "services/consensus/authority/submission/permit.h"
 #include "services/consensus/clients/clients.h"
 
 #include <sodium.h>

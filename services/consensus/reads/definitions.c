@@ -6,7 +6,7 @@
 
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "services/consensus/authority/type_query.h"
+#include "services/consensus/authority/query/type_query.h"
 #include "services/consensus/query/query.h"
 
 static json_t *hex_json(struct span bytes)

@@ -5,7 +5,7 @@
 #define APM2_OBJECT_PAGE_H
 
 #include "common/pure/read/typed_read.h"
-#include "services/consensus/authority/object_query.h"
+#include "services/consensus/authority/query/object_query.h"
 
 /* With one more row, a page still fits its message. All versions end a page at the same row. */
 #define OBJECT_PAGE_BYTES (256u * KIB)

@@ -6,7 +6,7 @@
 
 #include "common/platform/json/row_json.h"
 #include "common/platform/os/log.h"
-#include "services/consensus/authority/row_walk.h"
+#include "services/consensus/authority/query/row_walk.h"
 #include "services/consensus/query/query.h"
 
 static void set_span(json_t *object, const char *name, struct span text)

@@ -9,7 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/stream/token_view.h"
-#include "services/consensus/authority/row_walk.h"
+#include "services/consensus/authority/query/row_walk.h"
 #include "services/consensus/reads/page_question.h"
 #include "services/consensus/reads/read_reply.h"
 

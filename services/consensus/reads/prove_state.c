@@ -8,9 +8,9 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
-#include "services/consensus/authority/object_query.h"
+#include "services/consensus/authority/query/object_query.h"
 #include "services/consensus/query/query.h"
-#include "services/consensus/authority/type_query.h"
+#include "services/consensus/authority/query/type_query.h"
 
 static bool read_word(const json_t *args, const char *name, char *ret_text, size_t capacity)
 {

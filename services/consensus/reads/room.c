@@ -2,7 +2,7 @@
 #include "services/consensus/reads/reads.h"
 
 #include "common/platform/os/log.h"
-#include "services/consensus/authority/object_query.h"
+#include "services/consensus/authority/query/object_query.h"
 #include "services/consensus/query/query.h"
 
 static json_t *limits_json(const struct authority *authority)

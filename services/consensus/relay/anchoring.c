@@ -7,7 +7,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/approval.h"
-#include "services/consensus/authority/observations.h"
+#include "services/consensus/authority/governance/observations.h"
 #include "services/consensus/relay/relay.h"
 
 #define EXPIRY_HEIGHTS 1000u

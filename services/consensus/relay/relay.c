@@ -7,7 +7,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/refusal.h"
 #include "common/pure/governance/rules.h"
-#include "services/consensus/authority/observations.h"
+#include "services/consensus/authority/governance/observations.h"
 #include "services/consensus/query/query.h"
 
 /* Bounds the memory for reports of the largest size while anti-entropy does not read. */

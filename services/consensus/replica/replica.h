@@ -11,9 +11,9 @@
 #ifndef APM2_REPLICA_H
 #define APM2_REPLICA_H
 
-#include "services/consensus/authority/execute.h"
-#include "services/consensus/authority/fill.h"
-#include "services/consensus/authority/queue_query.h"
+#include "services/consensus/authority/block/execute.h"
+#include "services/consensus/authority/query/fill.h"
+#include "services/consensus/authority/query/queue_query.h"
 #include "services/consensus/replica/debts.h"
 #include "services/consensus/replica/former_cards.h"
 

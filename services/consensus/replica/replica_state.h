@@ -6,12 +6,12 @@
  * on the way. A restored replica gives the same results as the one that was saved.
  *
  * The bytes hold everything but the debts, which depend on a node's settings (debts.h). Their
- * values are those of authority/codec.h, in the order of the functions that are named *_codec.
+ * values are those of authority/base/codec.h, in the order of the functions that are named *_codec.
  */
 #ifndef APM2_REPLICA_STATE_H
 #define APM2_REPLICA_STATE_H
 
-#include "services/consensus/authority/codec.h"
+#include "services/consensus/authority/base/codec.h"
 #include "services/consensus/replica/replica.h"
 
 /* Every piece but the last has sink->piece_size bytes. Call it between two blocks, after at least

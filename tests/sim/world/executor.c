@@ -2,7 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
-#include "services/consensus/authority/object_query.h"
+#include "services/consensus/authority/query/object_query.h"
 #include "services/consensus/replica/replica_state.h"
 #include "tests/sim/world/sparse.h"
 #include "tests/sim/world/world.h"

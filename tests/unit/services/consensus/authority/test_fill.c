@@ -1,5 +1,5 @@
 /* fill: it reaches 1 exactly when the table, a root or a delegate without a quota is refused. */
-#include "services/consensus/authority/fill.h"
+#include "services/consensus/authority/query/fill.h"
 
 #include "tests/support/crowd_world.h"
 

@@ -1,10 +1,10 @@
 /* indirect_end: lists of earlier heights while blocks remove a large number of leases. Each such
  * list has to equal the one that was taken when its height was the newest, or has to be refused. */
-#include "services/consensus/authority/indirect_end.h"
+#include "services/consensus/authority/history/indirect_end.h"
 
-#include "services/consensus/authority/row_walk.h"
-#include "services/consensus/authority/heir_changes.h"
-#include "services/consensus/authority/lease.h"
+#include "services/consensus/authority/query/row_walk.h"
+#include "services/consensus/authority/history/heir_changes.h"
+#include "services/consensus/authority/lookup/lease.h"
 #include "tests/support/authority_blocks.h"
 #include "tests/support/lease_rig.h"
 #include "tests/support/validators_world.h"

@@ -3,7 +3,7 @@
 
 #include <unistd.h>
 
-#include "services/consensus/authority/type.h"
+#include "services/consensus/authority/type/type.h"
 #include "tests/support/crowd_world.h"
 #include "tests/support/type_rig.h"
 

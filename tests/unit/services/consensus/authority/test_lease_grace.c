@@ -1,6 +1,6 @@
 /* lease_grace: which leases outlast an outage, for how long, and what reads say of them. */
-#include "services/consensus/authority/lease_grace.h"
-#include "services/consensus/authority/rows.h"
+#include "services/consensus/authority/lease/lease_grace.h"
+#include "services/consensus/authority/history/rows.h"
 #include "common/pure/event/cost.h"
 #include "tests/support/lease_rig.h"
 

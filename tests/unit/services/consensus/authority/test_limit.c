@@ -1,7 +1,7 @@
 /* limit: T0 raises the limits, and large tables cost each block a bounded amount of work. */
-#include "services/consensus/authority/limit.h"
+#include "services/consensus/authority/governance/limit.h"
 
-#include "services/consensus/authority/queue_query.h"
+#include "services/consensus/authority/query/queue_query.h"
 #include "tests/support/crowd_world.h"
 
 static struct world *small_world(uint64_t rules)

@@ -3,7 +3,7 @@
 
 #include "common/pure/base/utf8.h"
 #include "common/pure/event/login.h"
-#include "services/consensus/authority/type_query.h"
+#include "services/consensus/authority/query/type_query.h"
 #include "tests/support/type_rig.h"
 #include "tests/support/unit.h"
 

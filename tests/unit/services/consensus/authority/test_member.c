@@ -1,6 +1,6 @@
 /* Joint namespaces: T0 acts as the root, and no member gains power over another's keys. */
 #include "common/pure/event/login.h"
-#include "services/consensus/authority/permit.h"
+#include "services/consensus/authority/submission/permit.h"
 #include "tests/support/validators_world.h"
 #include "tests/support/type_rig.h"
 

@@ -1,6 +1,6 @@
 /* names: texts keep their bytes, take little room, and never need more lines than there are texts.
  */
-#include "services/consensus/authority/names.h"
+#include "services/consensus/authority/base/names.h"
 
 #include "tests/support/unit.h"
 

@@ -1,5 +1,5 @@
 /* namespace: T0 makes one, and its owner decides who may do what in it. */
-#include "services/consensus/authority/namespace.h"
+#include "services/consensus/authority/governance/namespace.h"
 
 #include "common/pure/ledger/replay.h"
 #include "tests/support/validators_world.h"

@@ -1,4 +1,4 @@
-#include "services/consensus/authority/nonce.h"
+#include "services/consensus/authority/base/nonce.h"
 
 #include <stdlib.h>
 

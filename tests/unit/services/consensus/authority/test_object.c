@@ -1,7 +1,7 @@
 /* object, object_write, object_lease, object_share: what an ObjectsChanged does, case by case. */
-#include "services/consensus/authority/fill.h"
-#include "services/consensus/authority/object_lease.h"
-#include "services/consensus/authority/queue_query.h"
+#include "services/consensus/authority/query/fill.h"
+#include "services/consensus/authority/object/object_lease.h"
+#include "services/consensus/authority/query/queue_query.h"
 #include "common/pure/stream/stream_objects.h"
 #include "tests/support/crowd_world.h"
 #include "tests/support/object_rig.h"

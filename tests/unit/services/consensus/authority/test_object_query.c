@@ -2,11 +2,11 @@
  * object_query, name_order, stream_objects: a model follows the records of random blocks. Lists of
  * the present and of earlier heights, and the changes that watchers get, have to agree with it.
  */
-#include "services/consensus/authority/object_query.h"
+#include "services/consensus/authority/query/object_query.h"
 
 #include "common/platform/json/read_json.h"
 #include "common/pure/stream/stream_objects.h"
-#include "services/consensus/authority/row_walk.h"
+#include "services/consensus/authority/query/row_walk.h"
 #include "services/consensus/reads/object_page.h"
 #include "tests/support/object_rig.h"
 #include "tests/support/unit.h"

@@ -1,5 +1,5 @@
 /* What the ledger says about the author of a report, and which anchors the rules 5 take. */
-#include "services/consensus/authority/observations.h"
+#include "services/consensus/authority/governance/observations.h"
 #include "tests/support/unit.h"
 #include "tests/support/validators_world.h"
 

@@ -1,5 +1,5 @@
 /* parameter: what T0 may change of genesis, once for each approval. */
-#include "services/consensus/authority/parameter.h"
+#include "services/consensus/authority/governance/parameter.h"
 
 #include "tests/support/validators_world.h"
 

@@ -1,4 +1,4 @@
-#include "services/consensus/authority/permit.h"
+#include "services/consensus/authority/submission/permit.h"
 
 #include "tests/support/type_rig.h"
 #include "tests/support/unit.h"

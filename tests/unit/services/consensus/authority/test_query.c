@@ -1,6 +1,6 @@
 /* The queries with which a node explains outcomes, and permits reports. */
-#include "services/consensus/authority/observations.h"
-#include "services/consensus/authority/fill.h"
+#include "services/consensus/authority/governance/observations.h"
+#include "services/consensus/authority/query/fill.h"
 #include "tests/support/queue_rig.h"
 #include "tests/support/type_rig.h"
 

@@ -1,5 +1,5 @@
 /* recovered, token: what a recovery by T0 does to the seats and to the tokens (EPOCH 7). */
-#include "services/consensus/authority/token.h"
+#include "services/consensus/authority/state/token.h"
 
 #include "common/pure/cert/epoch_proof.h"
 #include "tests/support/validators_world.h"

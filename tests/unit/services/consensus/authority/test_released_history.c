@@ -7,7 +7,7 @@
  */
 #include "tests/support/unit.h"
 
-#include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/governance/validator.h"
 #include "tests/support/authority_history.h"
 #include "tests/support/crowd_world.h"
 #include "tests/support/type_rig.h"

@@ -1,5 +1,5 @@
 /* rewind: what becomes of leases, places, capabilities and tokens when block time goes back. */
-#include "services/consensus/authority/rewind.h"
+#include "services/consensus/authority/apply/rewind.h"
 
 #include "tests/support/queue_rig.h"
 #include "tests/support/validators_world.h"

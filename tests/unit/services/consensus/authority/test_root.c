@@ -1,5 +1,5 @@
 /* root: T0 takes a namespace's root from a key that is lost or stolen. */
-#include "services/consensus/authority/root.h"
+#include "services/consensus/authority/governance/root.h"
 
 #include "tests/support/validators_world.h"
 

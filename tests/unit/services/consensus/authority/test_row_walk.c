@@ -1,5 +1,5 @@
-#include "services/consensus/authority/row_walk.h"
-#include "services/consensus/authority/undo_log.h"
+#include "services/consensus/authority/query/row_walk.h"
+#include "services/consensus/authority/history/undo_log.h"
 #include "tests/support/authority_history.h"
 #include "tests/support/lease_rig.h"
 

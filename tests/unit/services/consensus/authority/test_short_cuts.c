@@ -1,12 +1,12 @@
 /* The filters, hints and indexes that change no result do save the work that they are there for. */
 #include "tests/support/unit.h"
 
-#include "services/consensus/authority/capability.h"
-#include "services/consensus/authority/lease.h"
-#include "services/consensus/authority/lease_ahead.h"
-#include "services/consensus/authority/lease_prefetch.h"
-#include "services/consensus/authority/payer.h"
-#include "services/consensus/authority/share.h"
+#include "services/consensus/authority/lookup/capability.h"
+#include "services/consensus/authority/lookup/lease.h"
+#include "services/consensus/authority/apply/lease_ahead.h"
+#include "services/consensus/authority/apply/lease_prefetch.h"
+#include "services/consensus/authority/lookup/payer.h"
+#include "services/consensus/authority/lookup/share.h"
 #include "tests/support/crowd_world.h"
 #include "tests/support/queue_rig.h"
 #include "tests/support/type_rig.h"

@@ -1,10 +1,10 @@
 /* A state with one wrong link, count or name must not survive saving and loading. */
-#include "services/consensus/authority/state_codec.h"
+#include "services/consensus/authority/saved/state_codec.h"
 
-#include "services/consensus/authority/capability_tree.h"
-#include "services/consensus/authority/lease.h"
-#include "services/consensus/authority/object.h"
-#include "services/consensus/authority/typed.h"
+#include "services/consensus/authority/capability/capability_tree.h"
+#include "services/consensus/authority/lookup/lease.h"
+#include "services/consensus/authority/object/object.h"
+#include "services/consensus/authority/object/typed.h"
 #include "tests/support/queue_rig.h"
 #include "tests/support/type_rig.h"
 

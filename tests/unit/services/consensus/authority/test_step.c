@@ -1,7 +1,7 @@
 /* Steps of registered types: payloads, states, rights, lapses and votes. */
-#include "services/consensus/authority/queue_query.h"
-#include "services/consensus/authority/rewind.h"
-#include "services/consensus/authority/type_register.h"
+#include "services/consensus/authority/query/queue_query.h"
+#include "services/consensus/authority/apply/rewind.h"
+#include "services/consensus/authority/apply/type_register.h"
 #include "tests/support/object_mirror.h"
 #include "tests/support/type_rig.h"
 #include "tests/support/validators_world.h"

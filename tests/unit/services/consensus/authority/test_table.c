@@ -1,4 +1,4 @@
-#include "services/consensus/authority/table.h"
+#include "services/consensus/authority/base/table.h"
 
 #include "common/pure/base/expiry.h"
 #include "tests/support/unit.h"

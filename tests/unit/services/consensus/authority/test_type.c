@@ -1,5 +1,5 @@
 /* Registering types: prefixes, versions, rights and room, and what the door says. */
-#include "services/consensus/authority/type.h"
+#include "services/consensus/authority/type/type.h"
 
 #include "tests/support/type_rig.h"
 #include "tests/support/unit.h"

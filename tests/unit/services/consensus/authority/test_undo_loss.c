@@ -1,8 +1,8 @@
 /* What a full undo store keeps, whom it charges, and which reads its losses refuse. */
 #include "tests/support/unit.h"
 
-#include "services/consensus/authority/row_walk.h"
-#include "services/consensus/authority/undo_log.h"
+#include "services/consensus/authority/query/row_walk.h"
+#include "services/consensus/authority/history/undo_log.h"
 #include "tests/support/type_rig.h"
 
 /* So many entries of the largest size fill a ring. It leaves room for two more. */

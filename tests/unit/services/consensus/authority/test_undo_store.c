@@ -1,8 +1,8 @@
 /* A busy writer does not take away the past of other names. */
 #include "tests/support/unit.h"
 
-#include "services/consensus/authority/row_walk.h"
-#include "services/consensus/authority/undo_log.h"
+#include "services/consensus/authority/query/row_walk.h"
+#include "services/consensus/authority/history/undo_log.h"
 #include "tests/support/type_rig.h"
 
 #define QUIET 0u

@@ -1,5 +1,5 @@
 /* validator: which set a change makes, and who may make it. */
-#include "services/consensus/authority/validator.h"
+#include "services/consensus/authority/governance/validator.h"
 
 #include "tests/support/validators_world.h"
 

@@ -1,5 +1,5 @@
 /* Which cards may become candidates and validators. */
-#include "services/consensus/authority/permit.h"
+#include "services/consensus/authority/submission/permit.h"
 #include "tests/support/validators_world.h"
 
 /* Valid for the next three calls. */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <sys/resource.h>
 
-#include "services/consensus/authority/state.h"
+#include "services/consensus/authority/state/state.h"
 #include "tests/support/unit.h"
 
 /* Lets the process add so much to what /proc/self/status shows under `name`. */

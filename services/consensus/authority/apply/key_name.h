@@ -1,0 +1,25 @@
+/*
+ * key_name - the names that people see beside keys.
+ *
+ * Pure; private to the authority. A name decides nothing, and outlasts its key's capabilities, so
+ * that history stays readable. A key can name neither itself nor, by way of a grant, a stranger.
+ */
+#ifndef APM2_AUTHORITY_KEY_NAME_H
+#define APM2_AUTHORITY_KEY_NAME_H
+
+#include "services/consensus/authority/state/state.h"
+
+bool key_name_is_valid(struct span name);
+/* Was it given one, or has it inherited one by a rotation? */
+bool key_has_name(const struct authority *authority, uint32_t space, const struct key *key);
+
+enum outcome key_name(const struct act *act);
+/* The outcome that it would have. Changes nothing. */
+enum outcome key_name_judge(const struct act *act);
+
+/* As in seat.h. */
+void key_names_follow_rotation(struct authority *authority, const struct key *from,
+                               const struct key *to);
+void key_names_follow_past_rotations(struct authority *authority);
+
+#endif

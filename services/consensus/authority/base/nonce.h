@@ -1,0 +1,87 @@
+/*
+ * nonce - which (actor, nonce) pairs are used: each lets one bundle take effect.
+ *
+ * Pure. A nonce is any 64-bit number. A pair is used from the block that holds its
+ * bundle until the bundle's expiry height has passed: from then on no block can hold
+ * the bundle again, so there is nothing left to remember. A repeat that expires later
+ * keeps the pair used for as long.
+ *
+ * Never full: a block uses BLOCK_BUNDLES_MAX pairs at most, and expiry heights are at
+ * most heights_max ahead, so there is room for every pair that can be in use. Nobody
+ * can take room from others. However many pairs expire at one height, each block frees
+ * a bounded number of them.
+ */
+#ifndef APM2_AUTHORITY_NONCE_H
+#define APM2_AUTHORITY_NONCE_H
+
+#include "common/pure/base/limits.h"
+#include "services/consensus/authority/base/codec.h"
+
+/* A number that an actor has chosen. The actor stands here by the first bytes of its key, so that
+ * its uses outlive it: a bundle takes effect once, even if its actor is gone and comes again.
+ * Nobody finds a second key that begins with the same 8 bytes as another's. */
+struct nonce_pair {
+    uint64_t nonce;
+    uint64_t actor;
+};
+
+static inline struct nonce_pair nonce_pair_of(const struct key *actor, uint64_t nonce)
+{
+    struct nonce_pair pair = {.nonce = nonce};
+
+    memcpy(&pair.actor, actor->b, sizeof(pair.actor));
+    return pair;
+}
+
+struct nonce_use {
+    uint64_t nonce; /* as in nonce_pair: the index compares the two */
+    uint64_t actor;
+    uint32_t next;          /* in its list */
+    uint32_t expiry_height; /* its last 32 bits: all that are here are near one another */
+    uint64_t first_height;  /* of the first block with a bundle of the pair */
+};
+#define NONCE_PAIR_BYTES offsetof(struct nonce_use, next)
+
+struct nonce_list {
+    uint32_t n;
+    uint32_t first, last; /* meaningless when n is 0 */
+};
+
+struct nonces {
+    struct nonce_use *uses; /* nonces_capacity() of them */
+    struct slot_index index;
+    struct nonce_list *heights; /* heights_max + 1, by expiry height modulo that */
+    uint32_t heights_max;
+    uint64_t height;           /* of the newest block */
+    struct nonce_list expired; /* to be freed */
+    struct nonce_list free;
+    uint32_t n_touched; /* uses beyond were never needed */
+};
+
+static inline uint32_t nonces_capacity(uint32_t heights_max)
+{
+    return (heights_max + 1) * BLOCK_BUNDLES_MAX;
+}
+
+/* Would a bundle in the block at `height`, the newest one or a later one, be a repeat? */
+bool nonce_is_used(const struct nonces *nonces, struct nonce_pair pair, uint64_t height);
+
+/* The block whose bundle took effect, the first with this pair; 0: it may be used again. */
+uint64_t nonce_first_height(const struct nonces *nonces, struct nonce_pair pair);
+
+/* The next block begins: what expired with the last one goes. */
+void nonces_advance(struct nonces *nonces);
+
+struct nonce_bundle {
+    struct key actor;
+    uint64_t nonce;
+    uint64_t expiry_height; /* within heights_max of the newest block's (MUST) */
+};
+
+/* The newest block holds this bundle, the first with its pair or a repeat. */
+void nonce_use(struct nonces *nonces, const struct nonce_bundle *bundle);
+
+/* The pairs in use, by expiry height and then by arrival. Their slots decide nothing. */
+void nonces_codec(struct codec *codec, struct nonces *nonces);
+
+#endif

@@ -1,0 +1,56 @@
+#include "services/consensus/authority/governance/root_acts.h"
+
+#include "common/pure/governance/rules.h"
+#include "services/consensus/authority/lookup/member.h"
+#include "services/consensus/authority/governance/validator.h"
+#include "services/consensus/authority/governance/validator_plan.h"
+
+#define ROOT_ACTS_TAG "apm2/root-acts/1"
+
+bool root_acts_open(const struct authority *authority, const struct bundle_view *bundle)
+{
+    return authority_next_rules(authority) >= RULES_JOINT &&
+           bundle_first_type(bundle) == EVENT_RootActsApproved;
+}
+
+bool root_acts_allow(enum event_type type)
+{
+    return type == EVENT_CapabilityGranted || type == EVENT_CapabilityRevoked ||
+           type == EVENT_MemberAssigned || type == EVENT_KeyNamed || type == EVENT_LeaseReleased ||
+           event_right(type) == EVENT_SchemaRegistered;
+}
+
+enum outcome root_acts_judge(const struct act *act)
+{
+    const struct authority *authority = act->authority;
+    const struct payload_RootActsApproved *asked = &act->payload->RootActsApproved;
+    const struct validator_change change = {EVENT_RootActsApproved, act->payload, act->time_ms};
+
+    if (act->position != 0 || !span_eq(asked->name, act->space_name))
+        return OUTCOME_BAD_PAYLOAD;
+    if (!member_space_is_joint(authority, act->space))
+        return OUTCOME_NOT_JOINT;
+    if (asked->number != authority->n_root_changes[act->space] + 1)
+        return OUTCOME_ROOT_CHANGED;
+    const enum outcome outcome = validators_check_approval(authority->validators, &change,
+                                                           asked->expires_at_ms, asked->approvals);
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
+    const struct hash found = bundle_acts_hash(act->whole_bundle);
+    return hash_eq(&found, &asked->acts) ? OUTCOME_APPLIED : OUTCOME_ACTS_ALTERED;
+}
+
+enum outcome namespace_approve_acts(const struct act *act)
+{
+    const enum outcome outcome = root_acts_judge(act);
+    uint8_t bytes[16];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+
+    if (outcome != OUTCOME_APPLIED)
+        return outcome;
+    const struct hash key = entry_key(ROOT_ACTS_TAG, act->space_name, span_of("", 0));
+    act->authority->n_root_acts[act->space]++;
+    writer_u64(&writer, ++act->authority->n_root_changes[act->space]);
+    authority_put(act->authority, &key, &writer);
+    return OUTCOME_APPLIED;
+}

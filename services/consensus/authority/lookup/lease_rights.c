@@ -1,0 +1,55 @@
+#include "services/consensus/authority/lookup/lease_rights.h"
+
+#include "services/consensus/authority/lookup/actor.h"
+#include "services/consensus/authority/lookup/capability.h"
+#include "services/consensus/authority/lookup/lease.h"
+#include "services/consensus/authority/lookup/lease_time.h"
+#include "services/consensus/authority/lookup/login.h"
+#include "services/consensus/authority/lookup/member.h"
+#include "services/consensus/authority/lookup/payer.h"
+
+/* The capability with which it was issued may belong to a newer key than the issuer's. */
+static bool holds_payer(const struct act *act, const struct lease *lease)
+{
+    const struct capability *payer = &act->authority->capabilities[lease->payer];
+
+    return payer->state == CAPABILITY_LIVE && payer->subject == act->actor;
+}
+
+static bool is_issuer_or_holder(const struct act *act, const struct lease *lease)
+{
+    return actor_answers_to(act->authority, act->actor, &lease->issuer) ||
+           actor_is_named(act->authority, act->actor, lease_holder(act->authority, lease));
+}
+
+bool lease_is_own(const struct act *act, const struct lease *lease)
+{
+    return holds_payer(act, lease) || is_issuer_or_holder(act, lease);
+}
+
+bool lease_is_session(const struct act *act, const struct hash *id)
+{
+    const struct authority *authority = act->authority;
+    uint32_t slot = lease_find_id(authority, id);
+
+    return slot != SLOT_NONE && hash_is_zero(&authority->leases[slot].session) &&
+           !lease_has_run_out(authority, &authority->leases[slot], act->time_ms) &&
+           lease_is_own(act, &authority->leases[slot]);
+}
+
+/* An actor above the payer gets the room back, unless the lease can do without it. */
+bool lease_may_release(const struct act *act, const struct lease *lease)
+{
+    return is_issuer_or_holder(act, lease) ||
+           (capability_owns_from(act->authority, act->actor, lease->payer) &&
+            payer_heir_against(act->authority, lease, act->actor, act->time_ms) == SLOT_NONE &&
+            !login_is_vouched_by_signer(act, lease->payer));
+}
+
+bool lease_may_step_on(const struct act *act, const struct lease *lease)
+{
+    if (!member_space_is_joint(act->authority, act->space) || lease_may_release(act, lease))
+        return true;
+    const struct joint_name member = member_of_lease(act->authority, lease);
+    return member_includes(act, act->actor, &member);
+}

@@ -1,0 +1,45 @@
+#include "services/consensus/authority/lookup/login.h"
+
+#include "services/consensus/authority/lookup/actor.h"
+#include "services/consensus/authority/lookup/capability.h"
+
+const struct capability *login_find(const struct authority *authority, uint32_t space,
+                                    const struct key *key)
+{
+    const struct login_id id = login_id_of(key);
+    const uint32_t slot = capability_find(authority, space, span_of(id.text, strlen(id.text)));
+
+    if (slot == SLOT_NONE)
+        return NULL;
+    const struct capability *found = &authority->capabilities[slot];
+    return capability_is_login(found) && key_eq(&found->subject_key, key) ? found : NULL;
+}
+
+bool login_is_held_by(const struct authority *authority, uint32_t actor)
+{
+    const struct capability *all = authority->capabilities;
+
+    for (uint32_t list = authority->actors[actor].first_list; list != SLOT_NONE;
+         list = all[list].next_list)
+        for (uint32_t at = list; at != SLOT_NONE; at = all[at].next_of_subject)
+            if (capability_is_login(&all[at]))
+                return true;
+    return false;
+}
+
+bool login_is_own(const struct act *act, struct span id)
+{
+    if (!login_id_is_reserved(id))
+        return false;
+    const struct capability *own =
+        login_find(act->authority, act->space, &act->authority->actors[act->actor].key);
+    return own != NULL && span_eq(capability_id(act->authority, own), id);
+}
+
+bool login_is_vouched_by_signer(const struct act *act, uint32_t capability)
+{
+    const struct capability *login = &act->authority->capabilities[capability];
+
+    return capability_is_login(login) &&
+           actor_answers_to(act->authority, act->actor, &login->granter);
+}

@@ -1,0 +1,25 @@
+/*
+ * login - short capabilities that say to which outside identity their key belongs.
+ *
+ * Pure; private to the authority. The name of a login is a part of its capability, and takes no
+ * other room. So it lasts while the capability is live or has leases, and after that until the
+ * table needs the entry. The rights stay with the named key: a login has no children, and no
+ * rotation moves it.
+ */
+#ifndef APM2_AUTHORITY_LOGIN_H
+#define APM2_AUTHORITY_LOGIN_H
+
+#include "common/pure/event/login.h"
+#include "services/consensus/authority/state/state.h"
+
+/* The key's login, which may have ended. NULL: the table has none. */
+const struct capability *login_find(const struct authority *authority, uint32_t space,
+                                    const struct key *key);
+/* Does the actor hold one, in any namespace? */
+bool login_is_held_by(const struct authority *authority, uint32_t actor);
+/* Is this the id of the signer's login? */
+bool login_is_own(const struct act *act, struct span id);
+/* A voucher's key signs for everybody who may log in, so it gets no power over their leases. */
+bool login_is_vouched_by_signer(const struct act *act, uint32_t capability);
+
+#endif
