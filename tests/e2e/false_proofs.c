@@ -1,6 +1,6 @@
 /* A validator that lies in all its parts of proofs, under its real signature. It is linked into a
  * copy of consensus with --wrap, and tells its lies in turn. */
-#include "services/consensus/reads/prove.h"
+#include "services/consensus/reads/prove/prove.h"
 #include "tests/e2e/honest.h"
 
 #define FAR_MS 3600000u

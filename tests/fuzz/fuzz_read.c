@@ -5,7 +5,7 @@
 #include "common/platform/json/read_json.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "services/consensus/reads/page_question.h"
+#include "services/consensus/reads/forms/page_question.h"
 #include "services/consensus/streams/stream_question.h"
 #include "tests/fuzz/form.h"
 

@@ -1,6 +1,7 @@
 /* Passes each query of schemas/queries.def to the part that answers it. */
 #include "services/consensus/node.h"
 #include "common/pure/base/must.h"
+#include "services/consensus/reads/answer/answers.h"
 
 /* Each kind of handler becomes a form, a part and a function. */
 #define FORM_NOW(part) AT_ONCE, part, _

@@ -23,17 +23,15 @@
 #include "services/consensus/mempool/mempool.h"
 #include "services/consensus/peers/peers.h"
 #include "services/consensus/query/query.h"
-#include "services/consensus/reads/parked.h"
-#include "services/consensus/reads/read_request.h"
-#include "services/consensus/reads/read_rounds.h"
-#include "services/consensus/reads/reader_proofs.h"
+#include "services/consensus/reads/waiting/parked.h"
+#include "services/consensus/reads/forms/read_request.h"
+#include "services/consensus/reads/waiting/read_rounds.h"
+#include "services/consensus/reads/asker/reader_proofs.h"
 #include "services/consensus/replica/replica.h"
 #include "services/consensus/roster/roster.h"
 #include "services/consensus/signer/statements.h"
 #include "services/consensus/store/store.h"
 #include "common/pure/read/query_table.h"
-
-struct page_question;
 
 /* Who asked: over the local socket by a ticket, over the client port by a route. */
 struct asker {
@@ -122,7 +120,7 @@ bool reads_may_vouch(const struct reads *reads);
 /* How old an answer may be that is given without asking others. */
 uint64_t reads_age_ms(const struct reads *reads);
 
-/* actor_reads.c: a question of an actor on another host. `connection` is the connection's CURVE
+/* A question of an actor on another host. `connection` is the connection's CURVE
  * key. */
 void reads_ask_as_actor(struct reads *reads, const struct client_ref *client,
                         const struct key *connection, struct read_request *request);
@@ -140,53 +138,7 @@ bool reads_may_lack_right(const struct reads *reads, struct read_request *reques
 bool reads_admit_connection(struct reads *reads, const struct client_ref *client,
                             const struct key *connection, struct read_request *request);
 
-/* objects.c: the state as it is executed here, whether that is current or not. */
-enum apm_err query_account(const struct reads *reads, struct query_args *args,
-                           struct buf *ret_body);
-enum apm_err query_leases(const struct reads *reads, struct query_args *args, struct buf *ret_body);
-enum apm_err query_capabilities(const struct reads *reads, struct query_args *args,
-                                struct buf *ret_body);
-enum apm_err query_room(const struct reads *reads, struct query_args *args, struct buf *ret_body);
-enum apm_err query_full_share(const struct reads *reads, struct query_args *args,
-                              struct buf *ret_body);
-enum apm_err query_actors(const struct reads *reads, struct query_args *args, struct buf *ret_body);
-/* Tells the prefix that a session names its own lease after: see authority_find_scope. */
-enum apm_err query_lease_scope(const struct reads *reads, struct query_args *args,
-                               struct buf *ret_body);
-
-/* NOT_FOUND: there is no such namespace, and the body says so. */
-enum apm_err objects_check_space(const struct reads *reads, const char *name, struct buf *ret_body);
-
-/* definitions.c, members.c, namespaces.c, parameters.c: likewise. */
-enum apm_err query_creator(const struct reads *reads, struct query_args *args,
-                           struct buf *ret_body);
-enum apm_err query_members(const struct reads *reads, struct query_args *args,
-                           struct buf *ret_body);
-enum apm_err query_definitions(const struct reads *reads, struct query_args *args,
-                               struct buf *ret_body);
-enum apm_err query_key_member(const struct reads *reads, struct query_args *args,
-                              struct buf *ret_body);
-enum apm_err query_key_names(const struct reads *reads, struct query_args *args,
-                             struct buf *ret_body);
-/* Of all namespaces, so only for the node's operators. */
-enum apm_err query_definition_summary(const struct reads *reads, struct query_args *args,
-                                      struct buf *ret_body);
-enum apm_err query_namespaces(const struct reads *reads, struct query_args *args,
-                              struct buf *ret_body);
-enum apm_err query_parameters(const struct reads *reads, struct query_args *args,
-                              struct buf *ret_body);
-
-/* pages.c: a page of a list that clients confirm. Only for actors. */
-void pages_answer(struct reads *reads, const struct asker *asker, struct page_question *question);
-
-/* lease_await.c: what has become of a waiter's place. on_block follows each executed block. */
-void lease_await_ask(struct reads *reads, const struct asker *asker, struct query_args *args);
+/* Tells waiters what has become of their places. It follows each executed block. */
 void lease_await_on_block(struct reads *reads);
-void lease_await_turn(struct reads *reads, uint64_t now_ms);
-void lease_await_stop(struct reads *reads);
-
-/* lookup.c: the outcome of a bundle, or a record; or their proof. */
-void lookup_begin(struct reads *reads, const struct asker *asker, enum query_id subject,
-                  struct query_args *args);
 
 #endif

@@ -6,7 +6,7 @@
 #define APM2_STREAM_QUESTION_H
 
 #include "common/pure/stream/stream_entry.h"
-#include "services/consensus/reads/read_request.h"
+#include "services/consensus/reads/forms/read_request.h"
 
 #define STREAM_WAIT_MAX_MS 10000u
 

@@ -7,8 +7,8 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/rules.h"
 #include "common/pure/stream/token_view.h"
-#include "services/consensus/reads/read_pace.h"
-#include "services/consensus/reads/read_reply.h"
+#include "services/consensus/reads/waiting/read_pace.h"
+#include "services/consensus/reads/forms/read_reply.h"
 #include "services/consensus/streams/stream_answer.h"
 #include "common/pure/object/object_fact.h"
 

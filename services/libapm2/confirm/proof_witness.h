@@ -23,7 +23,7 @@ struct proof_question {
 /* All zero but for `seat` at first. */
 struct proof_witness {
     uint32_t seat;
-    const char *certificate; /* the size to ask for, as in reads/prove.h; NULL: none */
+    const char *certificate; /* the size to ask for, as in reads/prove/prove.h; NULL: none */
 
     struct proof *answer;             /* the newest signed claim, verified; NULL: none */
     struct proof *certified;          /* the same claim with a certificate, unverified; or NULL */

@@ -7,7 +7,7 @@
 #include "common/platform/json/read_json.h"
 #include "common/pure/stream/stream_objects.h"
 #include "services/consensus/authority/query/row_walk.h"
-#include "services/consensus/reads/object_page.h"
+#include "services/consensus/reads/forms/object_page.h"
 #include "tests/support/object_rig.h"
 #include "tests/support/unit.h"
 

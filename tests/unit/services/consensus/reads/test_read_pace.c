@@ -1,7 +1,7 @@
 /* read_pace: readers cannot take up a node that has other work. */
 #include "tests/support/unit.h"
 
-#include "services/consensus/reads/read_pace.h"
+#include "services/consensus/reads/waiting/read_pace.h"
 
 START_TEST(answers_take_a_quarter_of_the_time)
 {

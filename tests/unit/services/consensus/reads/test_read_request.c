@@ -1,9 +1,9 @@
 /* read_request: typed requests are checked like those in JSON, which are parsed once. */
-#include "services/consensus/reads/read_request.h"
+#include "services/consensus/reads/forms/read_request.h"
 
 #include "common/platform/json/read_json.h"
 #include "common/platform/os/log.h"
-#include "services/consensus/reads/page_question.h"
+#include "services/consensus/reads/forms/page_question.h"
 #include "services/consensus/streams/stream_question.h"
 #include "tests/support/unit.h"
 

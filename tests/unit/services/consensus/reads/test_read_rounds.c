@@ -1,4 +1,4 @@
-#include "services/consensus/reads/read_rounds.h"
+#include "services/consensus/reads/waiting/read_rounds.h"
 
 #include "tests/support/unit.h"
 

@@ -1,4 +1,4 @@
-#include "services/consensus/reads/reader_proofs.h"
+#include "services/consensus/reads/asker/reader_proofs.h"
 
 #include "common/pure/event/reader.h"
 #include "tests/support/unit.h"

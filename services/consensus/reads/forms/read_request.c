@@ -1,4 +1,4 @@
-#include "services/consensus/reads/read_request.h"
+#include "services/consensus/reads/forms/read_request.h"
 
 bool read_request_of(const struct wire_message *message, struct read_request *ret_request)
 {

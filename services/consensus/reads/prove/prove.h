@@ -48,7 +48,13 @@ struct prove_wish prove_wish_of(struct query_args *args);
 void prove_record(struct reads *reads, const struct asker *asker, const struct prove_wish *wish,
                   const struct prove_target *target);
 
-/* ---- between prove_record.c and prove_certificate.c ---- */
+/* ---- lookup.c ---- */
+
+/* The outcome of a bundle, or a record; or their proof. */
+void lookup_begin(struct reads *reads, const struct asker *asker, enum query_id subject,
+                  struct query_args *args);
+
+/* ---- prove_job.c: the work that prove_record.c begins and prove_certificate.c continues ---- */
 
 struct proving {
     struct reads *reads;
@@ -60,7 +66,11 @@ struct proving {
     struct hash cited_chain;
 };
 
-/* Signs the claim, and frees the job. */
+/* The job counts as a lookup until it is released. */
+struct proving *proving_new(struct reads *reads, const struct asker *asker,
+                            const struct prove_wish *wish);
+void proving_release(struct proving *job);
+/* Signs the claim, and releases the job. */
 void proving_end(struct proving *job, bool has_certificate);
 
 /* The claim's own block is appended. Calls proving_end. */

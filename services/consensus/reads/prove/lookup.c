@@ -8,7 +8,7 @@
 #include "common/platform/schema/record_json.h"
 #include "common/pure/ledger/records.h"
 #include "services/consensus/query/query.h"
-#include "services/consensus/reads/prove.h"
+#include "services/consensus/reads/prove/prove.h"
 
 struct lookup {
     struct reads *reads;

@@ -1,7 +1,7 @@
 /* What a consortium's plan needs beyond the list of capabilities: who governs the cluster, and the
  * keys to which T0 gave the capabilities in the argument `ids`. No member can keep changing this
  * answer, so none can keep the validators from agreeing on it. */
-#include "services/consensus/reads/reads.h"
+#include "services/consensus/reads/answer/answers.h"
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/log.h"

@@ -6,8 +6,8 @@
 #define APM2_PAGE_QUESTION_H
 
 #include "common/pure/read/row.h"
-#include "services/consensus/reads/object_page.h"
-#include "services/consensus/reads/read_request.h"
+#include "services/consensus/reads/forms/object_page.h"
+#include "services/consensus/reads/forms/read_request.h"
 
 struct page_question {
     char space[ID_BYTES_MAX + 1];

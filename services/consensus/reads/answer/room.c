@@ -1,5 +1,5 @@
 /* Why an actor gets no further lease, grant or object: the limits, and the share that is full. */
-#include "services/consensus/reads/reads.h"
+#include "services/consensus/reads/answer/answers.h"
 
 #include "common/platform/os/log.h"
 #include "services/consensus/authority/query/object_query.h"

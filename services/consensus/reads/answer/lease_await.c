@@ -1,7 +1,7 @@
 /* The query `lease_await`: what has become of a waiter's place. It is parked until the answer is no
  * longer "waiting". It needs no read round, because the waiter names the height that the answer
  * must include, and believes only what f + 1 nodes say. */
-#include "services/consensus/reads/reads.h"
+#include "services/consensus/reads/answer/answers.h"
 
 #include <stdlib.h>
 

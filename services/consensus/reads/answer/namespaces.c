@@ -1,6 +1,6 @@
 /* The namespaces, who holds their roots, and how many records each has. */
 #include "common/platform/json/json_field.h"
-#include "services/consensus/reads/reads.h"
+#include "services/consensus/reads/answer/answers.h"
 
 #include "common/platform/os/log.h"
 #include "services/consensus/query/query.h"

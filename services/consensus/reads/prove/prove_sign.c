@@ -1,5 +1,5 @@
 /* The signer signs a claim between its votes. */
-#include "services/consensus/reads/prove.h"
+#include "services/consensus/reads/prove/prove.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* The parameters of genesis, as they are in force. */
-#include "services/consensus/reads/reads.h"
+#include "services/consensus/reads/answer/answers.h"
 #include "services/consensus/query/query.h"
 
 /* What may change has the bounds that genesis has. */

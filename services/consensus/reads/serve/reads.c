@@ -5,14 +5,13 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "services/consensus/reads/page_question.h"
-#include "services/consensus/reads/prove.h"
-#include "services/consensus/reads/read_pace.h"
+#include "services/consensus/reads/forms/page_question.h"
+#include "services/consensus/reads/prove/prove.h"
+#include "services/consensus/reads/asker/read_work.h"
+#include "services/consensus/reads/answer/answers.h"
 #include "services/consensus/query/query.h"
 
 #define READS_TURN_MS 5u
-/* After a block, others may soon follow. */
-#define WRITERS_MS 1000u
 /* Of events, from the store: a block is read for each, and taken apart. */
 #define LOOKUPS_MAX 2u
 /* READ 5: without an answer from a quorum; and in all, within what clients wait for one node. */
@@ -69,26 +68,6 @@ void reads_stop(struct reads *reads)
 }
 
 /* ---- answers ---- */
-
-void reads_answer(struct reads *reads, const struct asker *asker, enum apm_err err,
-                  struct span body)
-{
-    if (asker->ticket != 0)
-        admin_answer(reads->env->admin, asker->ticket, err, body);
-    else
-        clients_answer(reads->clients, &asker->client, err, body);
-}
-
-void reads_refuse(struct reads *reads, const struct asker *asker, enum apm_err err,
-                  const char *message, const char *hint)
-{
-    struct buf body;
-
-    buf_init(&body, 4096);
-    admin_error_body(&body, message, hint);
-    reads_answer(reads, asker, err, buf_span(&body));
-    buf_release(&body);
-}
 
 static bool is_from_store(enum query_id subject)
 {
@@ -150,31 +129,6 @@ bool reads_may_vouch(const struct reads *reads)
 {
     return reads->driver->view.is_admitted && !reads->driver->view.is_observing &&
            reads->driver->view.self != VALIDATOR_NONE;
-}
-
-uint64_t reads_now_ms(const struct reads *reads)
-{
-    const uint64_t agreed_ms = driver_agreed_ms(reads->driver);
-    const uint64_t own_ms = driver_now_ms(reads->driver);
-
-    return own_ms > agreed_ms ? own_ms : agreed_ms;
-}
-
-uint64_t reads_state_ms(const struct reads *reads)
-{
-    const uint64_t arrived_ms = driver_agreed_ms(reads->driver) - reads->waited_ms;
-    const uint64_t executed_ms = authority_time_ms(replica_authority(reads->replica));
-    const bool is_rewinding = executed_ms >= reads->driver->view.least_time_ms;
-
-    return arrived_ms > executed_ms || is_rewinding ? arrived_ms : executed_ms + 1;
-}
-
-bool reads_may(const struct reads *reads, const struct asker *asker, struct span space)
-{
-    const struct authority *authority = replica_authority(reads->replica);
-
-    return asker_is_operator(asker) ||
-           authority_may_read(authority, &asker->actor, space, reads_now_ms(reads));
 }
 
 static struct read_position position_of(const struct reads *reads)
@@ -334,26 +288,6 @@ static void note_height(const struct reads *reads, struct read *read)
         read->height = reads->driver->view.executed_height;
 }
 
-/* One who writes now and then must not meet a long answer each time. */
-static bool does_somebody_write(const struct reads *reads, uint64_t now_ms)
-{
-    return mempool_size(reads->mempool).bundles > 0 ||
-           (reads->driver->committed_ms != 0 && now_ms < reads->driver->committed_ms + WRITERS_MS);
-}
-
-static void note_work(const struct reads *reads, uint64_t since_ms, uint64_t *rest_until_ms)
-{
-    uint64_t now_ms = clock_mono_ms();
-
-    if (now_ms > since_ms && does_somebody_write(reads, now_ms))
-        *rest_until_ms = read_pace_rest_until(since_ms, now_ms);
-}
-
-void reads_worked(struct reads *reads, uint64_t since_ms)
-{
-    note_work(reads, since_ms, &reads->rest_until_ms);
-}
-
 static bool is_line_closed(const struct reads *reads, const struct fair_line *line)
 {
     if (line == &reads->to_sign)
@@ -393,7 +327,7 @@ static void serve(struct reads *reads, uint64_t now_ms)
     if (now_ms >= reads->by_name_rest_until_ms) {
         serve_line(reads, &reads->by_name);
         serve_line(reads, &reads->to_sign);
-        note_work(reads, since_ms, &reads->by_name_rest_until_ms);
+        read_work_note(reads, since_ms, &reads->by_name_rest_until_ms);
     }
     if (now_ms < reads->rest_until_ms)
         return;

@@ -1,4 +1,4 @@
-#include "services/consensus/reads/read_reply.h"
+#include "services/consensus/reads/forms/read_reply.h"
 
 #include "common/platform/json/read_json.h"
 

@@ -1,11 +1,8 @@
 /* record_proof: the claim about a stored record or bundle. It is signed only if the block's records
  * lead from the stored hash chain before the block to the one after it, so a damaged row is never
  * signed. */
-#include "services/consensus/reads/prove.h"
+#include "services/consensus/reads/prove/prove.h"
 
-#include <stdlib.h>
-
-#include "common/platform/os/mem.h"
 #include "services/consensus/query/query.h"
 
 /* No proof of 4 KB has room for more. */
@@ -23,22 +20,7 @@ struct prove_wish prove_wish_of(struct query_args *args)
     return wish;
 }
 
-/* ---- the job ---- */
-
-static void release(struct proving *job)
-{
-    job->reads->n_lookups--;
-    record_proof_release(&job->made);
-    free(job);
-}
-
-void proving_end(struct proving *job, bool has_certificate)
-{
-    prove_sign(
-        job->reads, &job->asker, &job->made.proof.claim, &(struct claim_signature){.height = 0},
-        has_certificate ? json_pack("{s:o}", "certified", proof_to_json(&job->made.proof)) : NULL);
-    release(job);
-}
+/* ---- the hash chain ---- */
 
 static void fail(struct proving *job, enum apm_err err)
 {
@@ -50,7 +32,7 @@ static void fail(struct proving *job, enum apm_err err)
         reads_refuse(job->reads, &job->asker, err,
                      err == APM_ERR_PRUNED ? apm_err_text(err) : "the database does not answer",
                      NULL);
-    release(job);
+    proving_release(job);
 }
 
 static void on_heads_after(void *context, enum apm_err err, const struct ledger_view_heads *heads)
@@ -104,22 +86,6 @@ static void send_content(struct reads *reads, const struct asker *asker,
     buf_release(&body);
 }
 
-static struct proving *new_job(struct reads *reads, const struct asker *asker,
-                               const struct prove_wish *wish)
-{
-    struct proving *job = mem_new(1, sizeof(*job));
-    const struct ledger *ledger = replica_ledger(reads->replica);
-
-    reads->n_lookups++;
-    job->reads = reads;
-    job->asker = *asker;
-    record_proof_init(&job->made, &reads->roster->genesis->chain);
-    job->names.n = ledger->n;
-    memcpy(job->names.heads, ledger->heads, ledger->n * sizeof(ledger->heads[0]));
-    job->certificate_bytes = wish->certificate_bytes;
-    return job;
-}
-
 /* A sealed cut names no namespace, and every tenant needs this record to prove its observations. */
 static bool is_sealed_anchor(const struct record *record)
 {
@@ -152,7 +118,7 @@ void prove_record(struct reads *reads, const struct asker *asker, const struct p
     } else if (wish->is_content) {
         send_content(reads, asker, &first, wish->content_from);
     } else {
-        struct proving *job = new_job(reads, asker, wish);
+        struct proving *job = proving_new(reads, asker, wish);
         if (!reads_may(reads, asker, first.space))
             job->certificate_bytes = 0; /* it would show the neighbouring records */
         record_proof_claim(&job->made, target, &first);

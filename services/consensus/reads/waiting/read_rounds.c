@@ -1,4 +1,4 @@
-#include "services/consensus/reads/read_rounds.h"
+#include "services/consensus/reads/waiting/read_rounds.h"
 
 #include "common/pure/base/must.h"
 #include "common/pure/cert/cert.h"

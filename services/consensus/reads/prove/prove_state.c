@@ -1,6 +1,6 @@
 /* lease_proof and object_proof: the holder of a resource or an object as it is now, signed
  * for the asker's nonce. */
-#include "services/consensus/reads/prove.h"
+#include "services/consensus/reads/prove/prove.h"
 
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-#include "services/consensus/reads/object_page.h"
+#include "services/consensus/reads/forms/object_page.h"
 
 #include "common/platform/os/log.h"
 #include "common/pure/base/must.h"

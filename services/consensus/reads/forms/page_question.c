@@ -1,4 +1,4 @@
-#include "services/consensus/reads/page_question.h"
+#include "services/consensus/reads/forms/page_question.h"
 
 #include "common/platform/json/read_json.h"
 

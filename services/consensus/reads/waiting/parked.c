@@ -1,4 +1,4 @@
-#include "services/consensus/reads/parked.h"
+#include "services/consensus/reads/waiting/parked.h"
 
 #include <sodium.h>
 #include <stdlib.h>

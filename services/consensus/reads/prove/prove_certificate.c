@@ -1,6 +1,6 @@
 /* The certificate of a record (inclusion.h), from the blocks that follow its own. Whatever fails
  * here, the claim is still signed: the last block of an idle chain, for one, has no certificate. */
-#include "services/consensus/reads/prove.h"
+#include "services/consensus/reads/prove/prove.h"
 
 #include <stdlib.h>
 

@@ -3,28 +3,6 @@
 #include "common/platform/os/log.h"
 #include "services/consensus/query/query.h"
 
-/* A node that is loading may not have replayed the actor's capability yet. After an outage, f + 1
- * such nodes would confirm a false refusal. */
-void reads_deny(struct reads *reads, const struct asker *asker, bool is_proven, const char *why,
-                const char *hint)
-{
-    if (reads->driver->phase == NODE_LOADING) {
-        reads_refuse(reads, asker, APM_ERR_NOT_CURRENT, "this node is still loading its blocks",
-                     "try again shortly, or ask another node");
-        return;
-    }
-    denials_log(&reads->clients->denials, replica_authority_now(reads->replica),
-                &(struct denial){&asker->actor, is_proven, .why = why});
-    reads_refuse(reads, asker, APM_ERR_DENIED, why, hint);
-}
-
-void reads_refuse_namespace(struct reads *reads, const struct asker *asker)
-{
-    reads_deny(
-        reads, asker, true, "this actor may not read the namespace",
-        "check the name of the namespace (default kernel); the actor needs a capability there");
-}
-
 static bool may_read_all(const struct reads *reads, const struct asker *asker)
 {
     const struct ledger *ledger = replica_ledger(reads->replica);

@@ -1,6 +1,6 @@
 /* The registered versions of types and the names of keys, as executed here. */
 #include "common/pure/event/login.h"
-#include "services/consensus/reads/reads.h"
+#include "services/consensus/reads/answer/answers.h"
 
 #include <stdlib.h>
 

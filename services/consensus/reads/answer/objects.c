@@ -1,5 +1,5 @@
 /* Leases, capabilities and actors, as executed here. */
-#include "services/consensus/reads/reads.h"
+#include "services/consensus/reads/answer/answers.h"
 
 #include <sodium.h>
 #include <stdlib.h>

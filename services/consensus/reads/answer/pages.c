@@ -1,7 +1,7 @@
 /* The question `page`: a part of a list as it was at one height, which several validators can
  * therefore confirm. Without a height it tells the present one. With READ_NOW it answers for the
  * present height, which saves a round trip for a short list of objects. */
-#include "services/consensus/reads/reads.h"
+#include "services/consensus/reads/answer/answers.h"
 
 #include <stdlib.h>
 
@@ -10,8 +10,8 @@
 #include "common/pure/base/must.h"
 #include "common/pure/stream/token_view.h"
 #include "services/consensus/authority/query/row_walk.h"
-#include "services/consensus/reads/page_question.h"
-#include "services/consensus/reads/read_reply.h"
+#include "services/consensus/reads/forms/page_question.h"
+#include "services/consensus/reads/forms/read_reply.h"
 
 /* About a millisecond of work. All versions have to end a page at the same row. */
 #define PAGE_ROWS 1024u
