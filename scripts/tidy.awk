@@ -52,6 +52,7 @@ function start_file() {
     parens = 0
     in_macro = 0
     statement = ""
+    comparison = ""
     in_function = 0
     n_directives = 0
     in_enum = 0
@@ -144,6 +145,15 @@ BEGIN {
     n_banned_in_tests = split(banned, unused, " ")
     for (i = 1; i <= n_banned; i++)
         ban[banned_name[i]] = i
+    note_error_names("schemas/errors.def")
+    note_error_names("schemas/outcomes.def")
+}
+
+function note_error_names(file,    line) {
+    while ((getline line <file) > 0) {
+        if (sub(/^ +X\(([0-9]+, )?/, "", line) && match(line, /^[A-Z_]+/))
+            is_error_name[substr(line, 1, RLENGTH)] = 1
+    }
 }
 
 function check_calls(code,    name, number) {
@@ -157,6 +167,62 @@ function check_calls(code,    name, number) {
         if (number > 0 && !(is_test && number > n_banned_in_tests))
             complain("banned", name "(): see CONTRIBUTING.md for what to use")
     }
+}
+
+# The arguments of the call whose opening parenthesis comes right before `text`.
+function arguments_of(text,    i, c, level, in_string) {
+    for (i = 1; i <= length(text); i++) {
+        c = substr(text, i, 1)
+        if (c == "\\")
+            i++
+        else if (c == "\"")
+            in_string = !in_string
+        else if (!in_string && c == "(")
+            level++
+        else if (!in_string && c == ")" && level-- == 0)
+            break
+    }
+    return substr(text, 1, i - 1)
+}
+
+# Whether the statement compares or searches an error's name or message. It may compare two of them
+# with each other, as when it counts the nodes that agree.
+function compares_error(text,    arguments, field) {
+    field = "(\\.|->)(error|message)( *[,)]|$)|(why|detail)(\\.|->)text"
+    while (match(text, /(str(n|case|ncase)?cmp|str(case)?str|mem(cmp|mem)|(text|span)_eq)\(/)) {
+        text = substr(text, RSTART + RLENGTH)
+        arguments = arguments_of(text)
+        if (gsub(field, "", arguments) == 1 || arguments ~ /(apm_err|outcome)_(name|text)\(/ ||
+            arguments ~ /, "(error|code|message)"\)/)
+            return 1
+    }
+    return 0
+}
+
+# Whether the line spells out an error's name, for a comparison or a table. A name with a message
+# after it makes an error, and OK and APPLIED are no errors.
+function names_error(line,    name) {
+    while (match(line, /"[A-Z_]+"/)) {
+        name = substr(line, RSTART + 1, RLENGTH - 2)
+        line = substr(line, RSTART + RLENGTH)
+        if (name in is_error_name && name !~ /^(OK|APPLIED)$/ && line !~ /^, "/)
+            return 1
+    }
+    return 0
+}
+
+function check_error_text(code,    line) {
+    # These files turn names and released sentences into codes. Examples have only the public API.
+    if (is_test || code ~ /^ *$/ || FILENAME ~ /\/examples\// ||
+        FILENAME ~ /\/(base\/err|event\/error_code|service\/admin_ask|cluster\/service_advice)\.c$/)
+        return
+    line = $0
+    sub(/\/\* .*/, "", line)
+    comparison = comparison " " line
+    if (names_error(line) || (code ~ /[;{}]$/ && compares_error(comparison)))
+        complain("error", "tell errors apart by code: see common/pure/event/error_code.h")
+    if (code ~ /[;{}]$/)
+        comparison = ""
 }
 
 function check_goto(code,    name) {
@@ -293,6 +359,7 @@ in_macro || code ~ /^ *#/ {
 
 {
     check_calls(code)
+    check_error_text(code)
     check_goto(code)
     check_switch(code)
     walk(code)

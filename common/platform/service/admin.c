@@ -4,6 +4,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/event/refusal.h"
 #include "common/pure/wire/wire.h"
 
 #include <errno.h>
@@ -131,7 +132,7 @@ static void refuse_verb(const struct admin *admin, struct span verb, struct buf 
     list_verbs(admin->config.frame_queries, &known);
     struct buf message;
     buf_init(&message, 512);
-    buf_text(&message, "unknown query \"");
+    buf_text(&message, REFUSAL_UNKNOWN_VERB_TEXT);
     buf_append_span(&message, verb);
     buf_char(&message, '"');
     admin_error_body(body, buf_str(&message), buf_str(&known));

@@ -105,6 +105,10 @@ struct refusal refusal_decode(const char *error, const char *text)
         refusal.outcome = OUTCOME_EXPIRED;
     else if (refusal.err == APM_ERR_DENIED && skip(&text, REFUSAL_UNKNOWN_QUERY_TEXT))
         refusal.kind = REFUSAL_UNKNOWN_QUERY;
+    else if (refusal.err == APM_ERR_USAGE && skip(&text, REFUSAL_UNKNOWN_VERB_TEXT))
+        refusal.kind = REFUSAL_UNKNOWN_VERB;
+    else if (refusal.err == APM_ERR_BAD_INPUT && skip(&text, REFUSAL_UNKNOWN_OP_TEXT))
+        refusal.kind = REFUSAL_UNKNOWN_OP;
     else if (refusal.err == APM_ERR_BUSY && skip(&text, REFUSAL_CONNECTIONS_TEXT))
         refusal.kind = REFUSAL_CONNECTIONS;
     else if (skip(&text, PRUNED_TEXT) && read_number(&text, &refusal.pruned_age_ms))

@@ -9,6 +9,7 @@
 #include "common/platform/service/admin.h"
 #include "common/platform/service/admin_json.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/event/refusal.h"
 #include "services/anti-entropy/merged/awaited.h"
 #include "services/anti-entropy/requests/lookups.h"
 #include "services/anti-entropy/requests/proofs.h"
@@ -70,7 +71,7 @@ static enum apm_err read_state(struct reading *reading)
     while (strcmp(operation->name, json_text(reading->args, "op")) != 0)
         if (++operation == operations + N_ELEMENTS(operations))
             return explain(&reading->detail, APM_ERR_BAD_INPUT,
-                           "op: this node knows no such query");
+                           REFUSAL_UNKNOWN_OP_TEXT "this node knows no such query");
     if (operation->list != NULL)
         json_object_set(reading->answer, operation->list, reading->list);
     enum apm_err err = select_keys(reading);

@@ -175,7 +175,9 @@ enum apm_err observation_error(struct span error, struct span detail,
         return APM_OK;
     if (detail.size == 0)
         return command_fail(ret_error, err, "%s", apm_err_text(err));
-    return command_fail(ret_error, err, "%.*s", (int)detail.size, (const char *)detail.data);
+    (void)command_fail(ret_error, err, "%.*s", (int)detail.size, (const char *)detail.data);
+    ret_error->refusal = refusal_decode(apm_err_name(err), ret_error->message).kind;
+    return err;
 }
 
 json_t *observation_ask_json(const struct invocation *invocation,
@@ -217,7 +219,7 @@ json_t *observation_query(const struct invocation *invocation, json_t *args, cha
         body = observation_ask_json(
             invocation, &(struct observation_question){WIRE_query, &query, WIRE_answer, ret_node},
             ret_error);
-    if (body == NULL && strstr(ret_error->message, "unknown query") == ret_error->message)
+    if (body == NULL && ret_error->refusal == REFUSAL_UNKNOWN_VERB)
         (void)command_fail(ret_error, APM_ERR_PROGRAM_TOO_OLD,
                            "apm2-anti-entropy still runs an older version: restart it");
     free(text);

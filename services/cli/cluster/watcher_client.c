@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/platform/os/mem.h"
+#include "common/platform/service/admin.h"
 #include "common/pure/wire/wire.h"
 #include "services/cli/cluster/process.h"
 #include "services/cli/output/output_text.h"
@@ -70,11 +71,6 @@ static bool send_query(int fd, const char *verb, const json_t *args)
     return size > 0 && send(fd, bytes, size, MSG_NOSIGNAL) == (ssize_t)size;
 }
 
-static bool is_text(struct span span, const char *text)
-{
-    return span_eq(span, span_of(text, strlen(text)));
-}
-
 static enum apm_err receive_answer(int fd, uint8_t *bytes, json_t **ret_state,
                                    struct command_error *error)
 {
@@ -82,11 +78,12 @@ static enum apm_err receive_answer(int fd, uint8_t *bytes, json_t **ret_state,
     ssize_t n = recv(fd, bytes, ANSWER_BYTES_MAX, 0);
     if (n <= 0 || wire_decode_as(WIRE_answer, span_of(bytes, (size_t)n), &answer) != WIRE_OK)
         return command_fail(error, APM_ERR_TIMED_OUT, "apm2d does not answer");
-    if (is_text(answer.error, "NOT_FOUND"))
+    const enum apm_err err = admin_err_named(answer.error);
+    if (err == APM_ERR_NOT_FOUND)
         return command_fail(error, APM_ERR_USAGE, "no such node in this cluster");
-    if (is_text(answer.error, "REJECTED"))
+    if (err == APM_ERR_REJECTED)
         return command_fail(error, APM_ERR_REJECTED, "the node is stopped, or on its way there");
-    if (!is_text(answer.error, "OK"))
+    if (err != APM_OK)
         return command_fail(error, APM_ERR_FAILED, "apm2d refused: %.*s", (int)answer.error.size,
                             (const char *)answer.error.data);
     if (ret_state != NULL)

@@ -85,8 +85,6 @@ static int put_as_node(const struct invocation *invocation, json_t *json)
                            "approvals; choose another namespace");
     if (err == APM_OK)
         err = observation_put(invocation, &put, &place, &error);
-    if (err == APM_ERR_DENIED && strstr(error.message, "--key") != NULL)
-        command_hint(&error, "repeat it with a member's --key");
     if (err == APM_OK)
         print(invocation, &place);
     buf_release(&payload);

@@ -46,7 +46,7 @@ static enum apm_err read_pages(struct observer *observer, struct usage *usage)
             add_row(usage, json_array_get(rows, i));
         json_decref(page);
     } while (observer->error.err == APM_OK && observer->after != NULL);
-    if (strstr(observer->error.message, "knows no such query") != NULL)
+    if (observer->error.refusal == REFUSAL_UNKNOWN_OP)
         return command_fail(&observer->error, APM_ERR_PROGRAM_TOO_OLD,
                             "the node's version cannot list usage: upgrade it");
     return observer->error.err;

@@ -7,6 +7,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/platform/os/clock.h"
+#include "common/pure/event/error_code.h"
 #include "services/libapm2/apm2_command.h"
 #include "services/libapm2/apm2_objects.h"
 #include "common/pure/etcd/etcd_name.h"
@@ -79,7 +80,7 @@ static void finish_lease(struct apm2_call *call, struct import_lease *lease,
     (void)apm2_call_wait(call, APM2_FOREVER);
     apm2_call_receipt(call, &receipt);
     if (apm2_call_result(call, &why) ||
-        (strcmp(why.error, "LEASE_CONFLICT") == 0 && receipt.has_lease &&
+        (error_code_of(why.error).outcome == OUTCOME_LEASE_CONFLICT && receipt.has_lease &&
          etcd_term_ttl_of(receipt.lease.holder) == lease->ttl_s))
         memcpy(lease->grant, receipt.lease.id, sizeof(lease->grant));
     else

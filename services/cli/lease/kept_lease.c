@@ -9,6 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/lease/recall.h"
@@ -135,7 +136,8 @@ static void name_blocker(const struct kept_lease *lease, struct apm2_receipt *re
 static int explain_refusal(struct kept_lease *lease, const struct apm2_error_detail *why)
 {
     const struct hold_task *task = lease->task;
-    bool is_conflict = strcmp(why->error, outcome_name(OUTCOME_LEASE_CONFLICT)) == 0;
+    const struct error_code code = error_code_of(why->error);
+    bool is_conflict = code.outcome == OUTCOME_LEASE_CONFLICT;
     struct command_error error = {0};
     struct apm2_receipt receipt;
 
@@ -149,7 +151,7 @@ static int explain_refusal(struct kept_lease *lease, const struct apm2_error_det
         lease_call_take_receipt(&lease->call, EVENT_LeaseIssued, &receipt);
         return lease_call_report(&lease->call);
     }
-    if (strcmp(why->error, apm_err_name(APM_ERR_FAILED)) == 0)
+    if (code.err == APM_ERR_FAILED)
         (void)command_fail(
             &error, APM_ERR_LEASE_LOST,
             "the lease on %s was granted, but was over when the answer came. Give a --ttl of at "

@@ -16,6 +16,7 @@ enum apm_err command_fail(struct command_error *error, enum apm_err err, const c
     (void)vsnprintf(error->message, sizeof(error->message), format, args);
     va_end(args);
     error->err = err;
+    error->refusal = REFUSAL_OTHER;
     error->hint[0] = 0;
     return err;
 }

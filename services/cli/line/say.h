@@ -8,6 +8,7 @@
 #define APM2_CLI_SAY_H
 
 #include "common/pure/base/err.h"
+#include "common/pure/event/refusal.h"
 #include "services/cli/line/command.h"
 
 /* The remedy for PROGRAM_TOO_OLD. */
@@ -16,6 +17,7 @@
 /* What went wrong, and what to type or look at next (NULL = nothing to add). */
 struct command_error {
     enum apm_err err;
+    enum refusal_kind refusal; /* what the message means, if it is a node's */
     char message[1024];
     char hint[512];
     struct json_t

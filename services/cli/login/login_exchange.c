@@ -11,6 +11,7 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/event/error_code.h"
 #include "common/pure/event/login.h"
 #include "services/cli/output/output_text.h"
 
@@ -25,6 +26,15 @@ struct attempt {
     uint64_t deadline_ms;
     struct command_error *error;
 };
+
+static bool lacks_room(enum outcome outcome)
+{
+    return outcome == OUTCOME_STATE_FULL || outcome == OUTCOME_ACTOR_SHARE_FULL ||
+           outcome == OUTCOME_NAMES_FULL || outcome == OUTCOME_LEASE_SHARE_FULL ||
+           outcome == OUTCOME_LEASE_QUEUE_FULL || outcome == OUTCOME_OBJECT_SHARE_FULL ||
+           outcome == OUTCOME_OBJECT_LEASE_FULL || outcome == OUTCOME_SCHEMA_FULL ||
+           outcome == OUTCOME_CANDIDATES_FULL;
+}
 
 static void explain_refusal(const struct attempt *attempt, unsigned status, const json_t *body)
 {
@@ -43,7 +53,7 @@ static void explain_refusal(const struct attempt *attempt, unsigned status, cons
                        json_text(body, "message"));
     if (err == APM_ERR_DENIED)
         command_hint(attempt->error, "on the gateway's host, see its log and `apm2 gateway list`");
-    else if (strstr(json_text(body, "code"), "_FULL") != NULL)
+    else if (lacks_room(error_code_of(json_text(body, "code")).outcome))
         command_hint(attempt->error,
                      "wait until other logins have ended, or have the quota raised");
 }

@@ -81,7 +81,7 @@ static json_t *send_as_node(struct observer *observer, const struct apm2_report 
     } else {
         (void)command_fail_detail(&observer->error, &why);
     }
-    if (built.subtracts && strncmp(observer->error.message, "op:", 3) == 0)
+    if (built.subtracts && observer->error.refusal == REFUSAL_UNKNOWN_OP)
         (void)command_fail(&observer->error, APM_ERR_PROGRAM_TOO_OLD,
                            "this node's version cannot lower a count: upgrade it, and put version "
                            "5 of the rules in force");

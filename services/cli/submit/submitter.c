@@ -29,7 +29,11 @@ struct submitter {
 
 enum apm_err command_fail_detail(struct command_error *error, const struct apm2_error_detail *why)
 {
-    return command_fail(error, apm_err_named(why->error), "%s", why->text);
+    const struct refusal refusal = refusal_decode(why->error, why->text);
+
+    (void)command_fail(error, refusal.err, "%s", why->text);
+    error->refusal = refusal.kind;
+    return refusal.err;
 }
 
 /* A node on this host can be examined, which says more than its silence does. OK: it answers. */

@@ -3,7 +3,7 @@
 #include "common/platform/os/buf.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/limits.h"
-#include "common/pure/event/outcome.h"
+#include "common/pure/event/error_code.h"
 
 #define REPEAT_HINT                                                                                \
     "repeat the request, here or at another gateway; with the same Idempotency-Key it takes "      \
@@ -11,65 +11,64 @@
 #define RIGHTS_HINT "`apm2 capability list` shows the rights of the key that GET /v1/caller names"
 
 struct rule {
-    const char *code;
-    unsigned status;
+    unsigned status; /* 0: the code is not listed */
     const char *hint;
 };
 
-/* Outcomes that are not listed are 409. */
-static const struct rule rules[] = {
-    {"BAD_INPUT", 400, NULL},
-    {"USAGE", 400, NULL},
-    {"DENIED", 403, NULL},
-    {"NO_RIGHT", 403, RIGHTS_HINT},
-    {"UNKNOWN_ACTOR", 403, RIGHTS_HINT},
-    {"KEY_ROTATED_AWAY", 403, NULL},
-    {"LEASE_NOT_HOLDER", 403, NULL},
-    {"CAPABILITY_NOT_OWNER", 403, NULL},
-    {"CAPABILITY_NOT_SUBSET", 403, RIGHTS_HINT},
-    {"KEY_NO_CONSENT", 403, "send the key's consent in `enrol`"},
-    {"KEY_OF_OTHER_MEMBER", 403, NULL},
-    {"NOT_A_MEMBER", 403, NULL},
-    {"SCHEMA_NOT_OWNER", 403, NULL},
-    {"STEP_NOT_CREATOR", 403, NULL},
-    {"VOTE_NOT_APPROVER", 403, NULL},
-    {"VOTE_OWN_REQUEST", 403, NULL},
-    {"VOTE_REVOKED", 403, NULL},
-    {"NOT_FOUND", 404, NULL},
-    {"CAPABILITY_NOT_FOUND", 404, NULL},
-    {"UNKNOWN_NAMESPACE", 404, NULL},
-    {"REJECTED", 409, NULL},
-    {"ALREADY_SET", 409, NULL},
-    {"QUOTA", 409, NULL},
-    {"REPLAYED", 409, "this Idempotency-Key was used for another request; give each its own"},
-    {"LEASE_LOST", 409, "stop the work, and acquire the lease again with a new request"},
-    {"PRUNED", 410, "begin anew, without `from`"},
-    {"HISTORY_CUT", 410, "discard what was concluded from the last items, and begin anew"},
-    {"TOO_LARGE", 413, NULL},
-    {"UNDECIDED", STATUS_NO_ANSWER, REPEAT_HINT},
-    {"CLOSED", STATUS_NO_ANSWER, REPEAT_HINT},
-    /* These outcomes say nothing about the request itself. */
-    {"EXPIRED", STATUS_NO_ANSWER, NULL},
-    {"SCHEMA_BUSY", STATUS_NO_ANSWER, NULL},
+static const struct rule error_rules[APM_ERR_END + 1] = {
+    [APM_ERR_BAD_INPUT] = {400, NULL},
+    [APM_ERR_USAGE] = {400, NULL},
+    [APM_ERR_DENIED] = {403, NULL},
+    [APM_ERR_NOT_FOUND] = {404, NULL},
+    [APM_ERR_REJECTED] = {409, NULL},
+    [APM_ERR_ALREADY_SET] = {409, NULL},
+    [APM_ERR_QUOTA] = {409, NULL},
+    [APM_ERR_LEASE_LOST] = {409, "stop the work, and acquire the lease again with a new request"},
+    [APM_ERR_PRUNED] = {410, "begin anew, without `from`"},
+    [APM_ERR_HISTORY_CUT] = {410, "discard what was concluded from the last items, and begin anew"},
+    [APM_ERR_TOO_LARGE] = {413, NULL},
+    [APM_ERR_UNDECIDED] = {STATUS_NO_ANSWER, REPEAT_HINT},
+    [APM_ERR_CLOSED] = {STATUS_NO_ANSWER, REPEAT_HINT},
 };
 
-static const struct rule *find_rule(const char *code)
+/* Outcomes that are not listed are 409. */
+static const struct rule outcome_rules[UINT8_MAX + 1] = {
+    [OUTCOME_NO_RIGHT] = {403, RIGHTS_HINT},
+    [OUTCOME_UNKNOWN_ACTOR] = {403, RIGHTS_HINT},
+    [OUTCOME_KEY_ROTATED_AWAY] = {403, NULL},
+    [OUTCOME_LEASE_NOT_HOLDER] = {403, NULL},
+    [OUTCOME_CAPABILITY_NOT_OWNER] = {403, NULL},
+    [OUTCOME_CAPABILITY_NOT_SUBSET] = {403, RIGHTS_HINT},
+    [OUTCOME_KEY_NO_CONSENT] = {403, "send the key's consent in `enrol`"},
+    [OUTCOME_KEY_OF_OTHER_MEMBER] = {403, NULL},
+    [OUTCOME_NOT_A_MEMBER] = {403, NULL},
+    [OUTCOME_SCHEMA_NOT_OWNER] = {403, NULL},
+    [OUTCOME_STEP_NOT_CREATOR] = {403, NULL},
+    [OUTCOME_VOTE_NOT_APPROVER] = {403, NULL},
+    [OUTCOME_VOTE_OWN_REQUEST] = {403, NULL},
+    [OUTCOME_VOTE_REVOKED] = {403, NULL},
+    [OUTCOME_CAPABILITY_NOT_FOUND] = {404, NULL},
+    [OUTCOME_UNKNOWN_NAMESPACE] = {404, NULL},
+    [OUTCOME_REPLAYED] = {409,
+                          "this Idempotency-Key was used for another request; give each its own"},
+    /* This outcome says nothing about the request itself. */
+    [OUTCOME_EXPIRED] = {STATUS_NO_ANSWER, NULL},
+};
+
+static struct rule find_rule(const char *name)
 {
-    for (size_t i = 0; i < N_ELEMENTS(rules); i++)
-        if (strcmp(rules[i].code, code) == 0)
-            return &rules[i];
-    return NULL;
+    const struct error_code code = error_code_of(name);
+
+    if (error_rules[code.err].status != 0)
+        return error_rules[code.err];
+    if (outcome_rules[code.outcome].status != 0)
+        return outcome_rules[code.outcome];
+    return (struct rule){code.outcome != OUTCOME_APPLIED ? 409 : STATUS_NO_ANSWER, NULL};
 }
 
 unsigned failure_status(const char *code)
 {
-    const struct rule *rule = find_rule(code);
-    uint8_t outcome = OUTCOME_APPLIED;
-
-    if (rule != NULL)
-        return rule->status;
-    return outcome_named(log_text(code), &outcome) && outcome != OUTCOME_APPLIED ? 409
-                                                                                 : STATUS_NO_ANSWER;
+    return find_rule(code).status;
 }
 
 /* A message that was cut may end within a character. */
@@ -86,8 +85,6 @@ static json_t *string_of_bytes(const char *bytes)
 
 json_t *failure_json(const char *code, const char *message)
 {
-    const struct rule *rule = find_rule(code);
-
     return json_pack("{s:o, s:o, s:s*}", "code", string_of_bytes(code), "message",
-                     string_of_bytes(message), "hint", rule != NULL ? rule->hint : NULL);
+                     string_of_bytes(message), "hint", find_rule(code).hint);
 }

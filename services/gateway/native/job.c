@@ -6,6 +6,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
 #include "services/gateway/native/failure.h"
 #include "common/platform/os/log.h"
@@ -98,7 +99,7 @@ static json_t *blocker_of(const struct apm2_call *call, const struct apm2_error_
     struct apm2_receipt receipt;
 
     apm2_call_receipt(call, &receipt);
-    if (!receipt.has_lease || strcmp(why->error, outcome_name(OUTCOME_LEASE_CONFLICT)) != 0)
+    if (!receipt.has_lease || error_code_of(why->error).outcome != OUTCOME_LEASE_CONFLICT)
         return NULL;
     return json_pack("{s:{s:s, s:I, s:I}}", "lease", "holder", receipt.lease.holder, "token",
                      (json_int_t)receipt.lease.token, "expires_ms",
@@ -109,7 +110,7 @@ static json_t *blocker_of(const struct apm2_call *call, const struct apm2_error_
  * content, and gets the code that the validators would have given. */
 static void fail_call(struct job *job, json_t *more)
 {
-    const bool is_content = strcmp(job->why.error, apm_err_name(APM_ERR_BAD_INPUT)) == 0;
+    const bool is_content = apm_err_named(job->why.error) == APM_ERR_BAD_INPUT;
 
     fail_with(job, is_content ? outcome_name(OUTCOME_BAD_PAYLOAD) : job->why.error, job->why.text,
               more);

@@ -199,8 +199,7 @@ static bool resume_from_cursor(struct job *job)
     struct feed *feed = job->state;
     const char *cursor = apm2_watch_cursor(feed->watch);
 
-    if (strcmp(job->why.error, apm_err_name(APM_ERR_FELL_BEHIND)) != 0 ||
-        strcmp(cursor, "now") == 0)
+    if (apm_err_named(job->why.error) != APM_ERR_FELL_BEHIND || strcmp(cursor, "now") == 0)
         return false;
     (void)json_object_set_new(job->input, "from", json_string(cursor));
     pending_cancel(&job->pending);
@@ -304,7 +303,7 @@ static void open_feed(struct job *job, watch_opener *opener, struct apm2_watch_o
     }
     if (feed->is_streaming)
         fail(job);
-    else if (job_has(job, "from") && strcmp(job->why.error, apm_err_name(APM_ERR_BAD_INPUT)) == 0)
+    else if (job_has(job, "from") && apm_err_named(job->why.error) == APM_ERR_BAD_INPUT)
         job_refuse(job, APM_ERR_NOT_FOUND, "from: %s", job->why.text); /* its form is right */
     else
         job_fail(job, &job->why);

@@ -44,7 +44,7 @@ static void on_answer(void *state, struct apm2_call *call)
     struct apm2_error_detail why;
     const bool is_answered = apm2_call_result(call, &why);
     /* A key whose capability has ended is refused, which also takes f + 1 answers. */
-    const bool is_denied = !is_answered && strcmp(why.error, apm_err_name(APM_ERR_DENIED)) == 0;
+    const bool is_denied = !is_answered && apm_err_named(why.error) == APM_ERR_DENIED;
 
     if (is_answered)
         note_rules(probe, apm2_call_json(call));

@@ -92,7 +92,7 @@ static void end_read(struct apm2_call *call, char *json, const struct apm2_error
     struct call_read *read = read_of(call);
 
     if (json == NULL && why != NULL && now_ms < read->wait_until_ms &&
-        strcmp(why->error, apm_err_name(APM_ERR_NOT_FOUND)) == 0) {
+        apm_err_named(why->error) == APM_ERR_NOT_FOUND) {
         stop(call);
         request_free(&call->request);
         read->again_ms = now_ms + RECORD_EVERY_MS;

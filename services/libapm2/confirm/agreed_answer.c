@@ -300,7 +300,7 @@ struct agreed_answer agreed_answer_of(const struct read_context *context,
                                       const struct agreeing *agreeing)
 {
     MUST(agreeing->n >= agreeing->n_needed && agreeing->n > 0);
-    if (strcmp(agreeing->statements[0].error, apm_err_name(APM_OK)) != 0)
+    if (apm_err_named(agreeing->statements[0].error) != APM_OK)
         return of_refusals(agreeing);
     if (form_is_position(context->form))
         return of_positions(agreeing);

@@ -240,7 +240,7 @@ static void take_page(struct listing *listing, const struct wire_page *page)
 
 static void take_agreed(struct listing *listing, const struct agreed_answer *agreed)
 {
-    bool is_forgotten = strcmp(agreed->refusal.error, apm_err_name(APM_ERR_TIMED_OUT)) == 0;
+    bool is_forgotten = apm_err_named(agreed->refusal.error) == APM_ERR_TIMED_OUT;
 
     if ((is_forgotten && ++listing->n_attempts < ATTEMPTS_MAX) ||
         (listing->has_position && listing->epoch != listing->task.engine->cluster->epoch)) {

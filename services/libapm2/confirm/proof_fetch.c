@@ -202,11 +202,6 @@ static uint32_t count_answers(const struct proof_fetch *fetch)
     return n;
 }
 
-static bool is_one_of(const char *error, enum apm_err a, enum apm_err b)
-{
-    return strcmp(error, apm_err_name(a)) == 0 || strcmp(error, apm_err_name(b)) == 0;
-}
-
 /* Some refusals are true of the whole cluster. Others are true only of those that refuse, and count
  * when nobody else is left to ask. */
 static bool is_refused(struct proof_fetch *fetch, bool is_last_resort)
@@ -216,10 +211,10 @@ static bool is_refused(struct proof_fetch *fetch, bool is_last_resort)
         uint32_t n_alike = 0;
         for (uint32_t k = 0; k < fetch->fanout.n_seats; k++)
             n_alike += strcmp(fetch->witnesses[k].refusal.error, refusal->error) == 0;
-        bool counts =
-            is_one_of(refusal->error, APM_ERR_NOT_FOUND, APM_ERR_DENIED) ||
-            is_one_of(refusal->error, APM_ERR_BAD_INPUT, APM_ERR_TOO_LARGE) ||
-            (is_last_resort && is_one_of(refusal->error, APM_ERR_PRUNED, APM_ERR_PROGRAM_TOO_OLD));
+        const enum apm_err err = apm_err_named(refusal->error);
+        bool counts = err == APM_ERR_NOT_FOUND || err == APM_ERR_DENIED ||
+                      err == APM_ERR_BAD_INPUT || err == APM_ERR_TOO_LARGE ||
+                      (is_last_resort && (err == APM_ERR_PRUNED || err == APM_ERR_PROGRAM_TOO_OLD));
         if (counts && n_alike >= fetch->fanout.n_needed) {
             fetch->refusal = *refusal;
             return true;

@@ -192,7 +192,7 @@ static struct answer_digest of_refusal(const struct read_context *context,
                                        const struct statement *statement)
 {
     const struct span error = log_text(statement->error);
-    bool is_absence = strcmp(statement->error, apm_err_name(APM_ERR_NOT_FOUND)) == 0;
+    bool is_absence = apm_err_named(statement->error) == APM_ERR_NOT_FOUND;
     struct answer_digest answer = {
         .is_told = true,
         .is_failure = !is_absence,
@@ -260,7 +260,7 @@ static struct answer_digest of_page(const struct read_context *context,
 struct answer_digest answer_digest_of(const struct read_context *context,
                                       const struct statement *statement)
 {
-    if (strcmp(statement->error, apm_err_name(APM_OK)) != 0)
+    if (apm_err_named(statement->error) != APM_OK)
         return of_refusal(context, statement);
     if (context->form == ANSWER_IN_JSON)
         return of_answer(context, statement->text);

@@ -100,7 +100,7 @@ bool merge_room_take(struct merge_size *room, enum event_type type, size_t bytes
 
 uint32_t merge_refused_position(const char *text)
 {
-    const struct refusal refusal = refusal_decode("REJECTED", text);
+    const struct refusal refusal = refusal_decode(apm_err_name(APM_ERR_REJECTED), text);
 
     /* All events have the same type and schema, so what is said of one holds for all. */
     if (refusal.event == REFUSAL_NO_EVENT || refusal.outcome == OUTCOME_UNKNOWN_TYPE ||

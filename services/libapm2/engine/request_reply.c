@@ -201,7 +201,7 @@ void requests_hear(struct engine *engine, const struct apm2_reply *reply)
     if (reply->kind == APM2_ACCEPTED)
         return;
     bool is_success =
-        reply->kind == APM2_OUTCOME ? reply->height != 0 : !strcmp(reply->error, "OK");
+        reply->kind == APM2_OUTCOME ? reply->height != 0 : apm_err_named(reply->error) == APM_OK;
     /* An outcome settles it even while it waits to be sent again; an old refusal does not. */
     if (!is_success && request->state != REQUEST_SENT)
         return;

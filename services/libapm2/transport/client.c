@@ -378,7 +378,7 @@ static void take_submit_reply(struct apm2_client *client, const struct wire_subm
     memcpy(reply->bundle, got->bundle.b, sizeof(reply->bundle));
     keep_texts(client, got->error, got->detail, reply);
     make_printable(client->detail);
-    reply->kind = strcmp(reply->error, "OK") == 0 ? APM2_ACCEPTED : APM2_REFUSED;
+    reply->kind = apm_err_named(reply->error) == APM_OK ? APM2_ACCEPTED : APM2_REFUSED;
 }
 
 void leases_skip(struct apm2_leases *leases)

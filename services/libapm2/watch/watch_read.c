@@ -153,7 +153,7 @@ static bool tell_failure(const struct apm2_watch *watch, struct apm2_error_detai
         watch->phase == WATCH_ENDED ? watch->error : watch->subscription->error;
     size_t size = strlen(why.text);
 
-    if (strcmp(why.error, apm_err_name(APM_ERR_FELL_BEHIND)) == 0)
+    if (apm_err_named(why.error) == APM_ERR_FELL_BEHIND)
         (void)snprintf(why.text + size, sizeof(why.text) - size, " %s", cursor_of(watch).text);
     engine_unlock(watch->task.engine);
     return apm2_pass_on(ret_detail, &why);

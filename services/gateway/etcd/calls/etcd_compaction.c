@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "common/platform/os/log.h"
+#include "common/pure/event/error_code.h"
 #include "common/pure/object/object_edit.h"
 #include "services/gateway/etcd/calls/etcd_handlers.h"
 #include "services/gateway/etcd/request/etcd_request.h"
@@ -36,7 +37,7 @@ static void on_written(void *state, struct apm2_call *call)
 
     if (apm2_call_result(call, &why)) {
         etcd_request_answer(&job->request, &response, apm2_call_revision(call));
-    } else if (strcmp(why.error, "REVISION_MISMATCH") == 0) {
+    } else if (error_code_of(why.error).outcome == OUTCOME_REVISION_MISMATCH) {
         read_floor(job);
     } else if (etcd_error_of_name(why.error) == ETCD_NO_SPACE) {
         if (mirror->unstored_compaction < (uint64_t)job->revision)

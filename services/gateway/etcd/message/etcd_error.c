@@ -4,33 +4,38 @@
 #include <stdio.h>
 
 #include "common/pure/base/ids.h"
+#include "common/pure/event/error_code.h"
 
 #define ROW(NAME, code, status, text) [ETCD_##NAME] = {code, status, text},
 static const struct etcd_error_row rows[] = {ETCD_ERRORS(ROW)};
 #undef ROW
 
 static const struct {
-    const char *name;
+    enum apm_err err;
     enum etcd_error_kind kind;
-} meanings[] = {
-    {"UNDECIDED", ETCD_UNDECIDED},
-    {"CLOSED", ETCD_UNDECIDED},
-    {"DENIED", ETCD_DENIED},
-    {"NO_RIGHT", ETCD_DENIED},
-    {"UNKNOWN_ACTOR", ETCD_DENIED},
-    {"KEY_ROTATED_AWAY", ETCD_DENIED},
-    {"LEASE_NOT_HOLDER", ETCD_DENIED},
-    {"STATE_FULL", ETCD_NO_SPACE},
-    {"LEASE_SHARE_FULL", ETCD_NO_SPACE},
-    {"OBJECT_SHARE_FULL", ETCD_NO_SPACE},
-    {"OBJECT_LEASE_FULL", ETCD_NO_SPACE},
-    {"OBJECT_TYPED", ETCD_DENIED},
-    {"OBJECT_TOO_LATE", ETCD_TOO_LATE},
-    {"UNKNOWN_TYPE", ETCD_OLD_RULES},
-    {"TOO_LARGE", ETCD_UNIMPLEMENTED},
-    {"OBJECT_RANGE_EXCEEDED", ETCD_UNIMPLEMENTED},
-    {"OBJECT_WRITES_CLASH", ETCD_UNIMPLEMENTED},
-    {"BAD_INPUT", ETCD_MALFORMED},
+} error_meanings[] = {
+    {APM_ERR_UNDECIDED, ETCD_UNDECIDED}, {APM_ERR_CLOSED, ETCD_UNDECIDED},
+    {APM_ERR_DENIED, ETCD_DENIED},       {APM_ERR_TOO_LARGE, ETCD_UNIMPLEMENTED},
+    {APM_ERR_BAD_INPUT, ETCD_MALFORMED},
+};
+
+static const struct {
+    enum outcome outcome;
+    enum etcd_error_kind kind;
+} outcome_meanings[] = {
+    {OUTCOME_NO_RIGHT, ETCD_DENIED},
+    {OUTCOME_UNKNOWN_ACTOR, ETCD_DENIED},
+    {OUTCOME_KEY_ROTATED_AWAY, ETCD_DENIED},
+    {OUTCOME_LEASE_NOT_HOLDER, ETCD_DENIED},
+    {OUTCOME_STATE_FULL, ETCD_NO_SPACE},
+    {OUTCOME_LEASE_SHARE_FULL, ETCD_NO_SPACE},
+    {OUTCOME_OBJECT_SHARE_FULL, ETCD_NO_SPACE},
+    {OUTCOME_OBJECT_LEASE_FULL, ETCD_NO_SPACE},
+    {OUTCOME_OBJECT_TYPED, ETCD_DENIED},
+    {OUTCOME_OBJECT_TOO_LATE, ETCD_TOO_LATE},
+    {OUTCOME_UNKNOWN_TYPE, ETCD_OLD_RULES},
+    {OUTCOME_OBJECT_RANGE_EXCEEDED, ETCD_UNIMPLEMENTED},
+    {OUTCOME_OBJECT_WRITES_CLASH, ETCD_UNIMPLEMENTED},
 };
 
 const struct etcd_error_row *etcd_error_row(enum etcd_error_kind kind)
@@ -70,15 +75,21 @@ bool etcd_error_explain(struct etcd_error *ret_error, enum etcd_error_kind kind,
 
 enum etcd_error_kind etcd_error_of_name(const char *name)
 {
-    for (size_t i = 0; i < N_ELEMENTS(meanings); i++)
-        if (strcmp(meanings[i].name, name) == 0)
-            return meanings[i].kind;
+    const struct error_code code = error_code_of(name);
+
+    for (size_t i = 0; i < N_ELEMENTS(error_meanings); i++)
+        if (error_meanings[i].err == code.err)
+            return error_meanings[i].kind;
+    for (size_t i = 0; i < N_ELEMENTS(outcome_meanings); i++)
+        if (outcome_meanings[i].outcome == code.outcome)
+            return outcome_meanings[i].kind;
     return ETCD_UNAVAILABLE;
 }
 
 bool etcd_error_is_passing(const char *name)
 {
-    return (etcd_error_of_name(name) == ETCD_UNAVAILABLE || strcmp(name, "UNDECIDED") == 0) &&
-           strcmp(name, "PROGRAM_TOO_OLD") != 0 && strcmp(name, "NOT_FOUND") != 0 &&
-           strcmp(name, "CORRUPT") != 0;
+    const enum apm_err err = apm_err_named(name);
+
+    return (etcd_error_of_name(name) == ETCD_UNAVAILABLE || err == APM_ERR_UNDECIDED) &&
+           err != APM_ERR_PROGRAM_TOO_OLD && err != APM_ERR_NOT_FOUND && err != APM_ERR_CORRUPT;
 }

@@ -47,7 +47,7 @@ static void on_record(void *state, struct apm2_call *call)
         narrow(horizon,
                time_ms != NULL && (uint64_t)json_integer_value(time_ms) < horizon->since_ms);
         json_decref(record);
-    } else if (strcmp(why.error, "PRUNED") == 0) {
+    } else if (apm_err_named(why.error) == APM_ERR_PRUNED) {
         narrow(horizon, true);
     } else {
         on_failure(horizon);

@@ -41,7 +41,7 @@ static void resume(void *state)
 /* A smaller part also helps if writes have outrun the validators' memory of replaced rows. */
 static void on_failure(struct etcd_load *load, const struct apm2_error_detail *why)
 {
-    if (strcmp(why->error, "TOO_LARGE") != 0 && !etcd_error_is_passing(why->error))
+    if (apm_err_named(why->error) != APM_ERR_TOO_LARGE && !etcd_error_is_passing(why->error))
         load->failure = *why;
     load->limit = load->limit / SHRINK_BY + 1;
     load->is_paused = true;

@@ -86,8 +86,8 @@ static void finish(void *state)
 static void on_failure(struct etcd_past *past, struct etcd_follower *follower,
                        const struct apm2_error_detail *why)
 {
-    const bool is_pruned = strcmp(why->error, "PRUNED") == 0;
-    const bool is_cut = strcmp(why->error, "HISTORY_CUT") == 0;
+    const bool is_pruned = apm_err_named(why->error) == APM_ERR_PRUNED;
+    const bool is_cut = apm_err_named(why->error) == APM_ERR_HISTORY_CUT;
     const uint64_t first = is_pruned ? apm2_watch_oldest_revision(follower->watch) : 0;
 
     etcd_follower_stop(follower);

@@ -369,11 +369,11 @@ bool etcd_request_check(struct etcd_request *request, const struct apm2_call *ca
     return true;
 }
 
-bool etcd_call_failed_with(const struct apm2_call *call, const char *error)
+enum outcome etcd_call_rejection(const struct apm2_call *call)
 {
     struct apm2_error_detail why;
 
-    return !apm2_call_result(call, &why) && strcmp(why.error, error) == 0;
+    return apm2_call_result(call, &why) ? OUTCOME_APPLIED : error_code_of(why.error).outcome;
 }
 
 /* ---- calls ---- */

@@ -7,6 +7,7 @@
 #ifndef APM2_ETCD_REQUEST_H
 #define APM2_ETCD_REQUEST_H
 
+#include "common/pure/event/error_code.h"
 #include "services/gateway/server/exchange.h"
 #include "services/gateway/etcd/request/etcd_memory.h"
 #include "services/gateway/etcd/plan/etcd_parse.h"
@@ -94,8 +95,8 @@ void etcd_request_refuse(struct etcd_request *request, enum etcd_error_kind kind
 void etcd_request_fail_for(struct etcd_request *request, const struct apm2_error_detail *why);
 /* Whether the call has succeeded. */
 bool etcd_request_check(struct etcd_request *request, const struct apm2_call *call);
-/* Whether the call has failed with this error. */
-bool etcd_call_failed_with(const struct apm2_call *call, const char *error);
+/* The outcome that the call has failed with. APPLIED: it has succeeded, or failed otherwise. */
+enum outcome etcd_call_rejection(const struct apm2_call *call);
 
 /* ---- calls ---- */
 

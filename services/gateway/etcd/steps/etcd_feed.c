@@ -290,14 +290,14 @@ static enum etcd_feed_news join_ledger(struct etcd_feed *feed, uint64_t revision
 static enum etcd_feed_news
 judge_failure(struct etcd_feed *feed, const struct apm2_error_detail *why, struct etcd_batch *batch)
 {
-    bool is_pruned = strcmp(why->error, "PRUNED") == 0;
+    bool is_pruned = apm_err_named(why->error) == APM_ERR_PRUNED;
     uint64_t oldest = is_pruned ? apm2_watch_oldest_revision(feed->own->watch) : 0;
 
     if (oldest > feed->own->revision + 1 && oldest <= feed->revision) /* a replay begins there */
         return join_ledger(feed, oldest - 1, batch);
     batch->oldest_revision = oldest > feed->revision + 1 ? oldest : 0;
-    return is_pruned || strcmp(why->error, "HISTORY_CUT") == 0 ? ETCD_FEED_COMPACTED
-                                                               : fail(feed, batch, why);
+    return is_pruned || apm_err_named(why->error) == APM_ERR_HISTORY_CUT ? ETCD_FEED_COMPACTED
+                                                                         : fail(feed, batch, why);
 }
 
 void etcd_feed_forget(struct etcd_feed *feed)

@@ -215,9 +215,9 @@ static void settle(struct etcd_grant *grant, const struct apm2_call *call)
 static void on_renewed(void *state, struct apm2_call *call)
 {
     struct etcd_grant *grant = state;
-    bool is_lost = etcd_call_failed_with(call, "LEASE_LOST") ||
-                   etcd_call_failed_with(call, "LEASE_NOT_HOLDER");
-    bool lacks_rules = grant->wants_grace && etcd_call_failed_with(call, "UNKNOWN_TYPE");
+    const enum outcome outcome = etcd_call_rejection(call);
+    bool is_lost = outcome == OUTCOME_LEASE_LOST || outcome == OUTCOME_LEASE_NOT_HOLDER;
+    bool lacks_rules = grant->wants_grace && outcome == OUTCOME_UNKNOWN_TYPE;
 
     if ((is_lost && grant->is_from_cache) || lacks_rules) {
         cached(grant)->ttl_s = 0;
@@ -226,7 +226,7 @@ static void on_renewed(void *state, struct apm2_call *call)
         find(grant, SINCE_RECOVERY, begin_renewal);
     } else if (is_lost) {
         end(grant, false);
-    } else if (etcd_call_failed_with(call, "NO_RIGHT") &&
+    } else if (outcome == OUTCOME_NO_RIGHT &&
                grant->expires_ms >= grant->asked_ms + 1000 * (uint64_t)grant->lease.ttl_s) {
         end(grant, true); /* a caller that may not renew has no use for grace */
     } else if (etcd_request_check(grant->request, call)) {
@@ -255,7 +255,7 @@ static void on_issued(void *state, struct apm2_call *call)
     struct etcd_grant *grant = state;
     struct apm2_receipt receipt;
 
-    if (etcd_call_failed_with(call, "LEASE_CONFLICT")) {
+    if (etcd_call_rejection(call) == OUTCOME_LEASE_CONFLICT) {
         etcd_request_refuse(grant->request, ETCD_LEASE_EXISTS);
         return;
     }
@@ -302,7 +302,7 @@ static void on_released(void *state, struct apm2_call *call)
 {
     struct etcd_grant *grant = state;
 
-    if (etcd_call_failed_with(call, "LEASE_LOST"))
+    if (etcd_call_rejection(call) == OUTCOME_LEASE_LOST)
         end(grant, false);
     else if (etcd_request_check(grant->request, call))
         end(grant, true);

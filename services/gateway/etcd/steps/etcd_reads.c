@@ -175,7 +175,7 @@ static void on_read(void *state, struct apm2_call *call)
 
     reads->n_awaited--;
     if (!apm2_call_result(call, &why)) {
-        bool is_too_large = strcmp(why.error, "TOO_LARGE") == 0;
+        bool is_too_large = apm_err_named(why.error) == APM_ERR_TOO_LARGE;
         if (!is_too_large)
             (void)etcd_error_explain(&error, etcd_error_of_name(why.error), "%s (%s)", why.text,
                                      why.error);

@@ -259,20 +259,20 @@ static void retry(struct etcd_run *run)
 /* ---- writing ---- */
 
 /* Some rejections only show that the attempt has guessed wrong. Each of those is tried once. */
-static bool learn_from(struct etcd_run *run, const char *error)
+static bool learn_from(struct etcd_run *run, enum outcome outcome)
 {
     bool *lesson = NULL;
 
-    if (strcmp(error, "OBJECT_RANGE_EXCEEDED") == 0)
+    if (outcome == OUTCOME_OBJECT_RANGE_EXCEEDED)
         lesson = &run->has_outgrown;
-    else if (strcmp(error, "OBJECT_WRITES_CLASH") == 0 || strcmp(error, "OBJECT_TYPED") == 0)
+    else if (outcome == OUTCOME_OBJECT_WRITES_CLASH || outcome == OUTCOME_OBJECT_TYPED)
         lesson = &run->has_clashed;
-    else if (strcmp(error, "UNKNOWN_TYPE") == 0)
+    else if (outcome == OUTCOME_UNKNOWN_TYPE)
         lesson = &run->plan.is_small;
-    else if (strcmp(error, "NO_RIGHT") == 0 && run->op->kind != ETCD_OP_PUT)
+    else if (outcome == OUTCOME_NO_RIGHT && run->op->kind != ETCD_OP_PUT)
         lesson = &run->is_write_denied;
     if (lesson == NULL || *lesson)
-        return strcmp(error, "REVISION_MISMATCH") == 0;
+        return outcome == OUTCOME_REVISION_MISMATCH;
     *lesson = true;
     return true;
 }
@@ -305,13 +305,13 @@ static void on_write(void *state, struct apm2_call *call)
             await(run, run->written - 1);
         else
             answer(run, apm2_call_revision(call));
-    } else if (learn_from(run, why.error)) {
+    } else if (learn_from(run, etcd_call_rejection(call))) {
         retry(run);
     } else {
-        if (strcmp(why.error, "LEASE_LOST") != 0)
+        if (etcd_call_rejection(call) != OUTCOME_LEASE_LOST)
             (void)etcd_error_explain(&error, etcd_error_of_name(why.error), "%s (%s)", why.text,
                                      why.error);
-        if (error.kind == ETCD_NO_SPACE && strcmp(why.error, "OBJECT_LEASE_FULL") != 0)
+        if (error.kind == ETCD_NO_SPACE && etcd_call_rejection(call) != OUTCOME_OBJECT_LEASE_FULL)
             run->request->memory->n_refused_bytes = run->n_write_bytes;
         fail(run, &error);
     }

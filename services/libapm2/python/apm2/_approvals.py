@@ -10,7 +10,7 @@ from typing import Any, Protocol, TypeAlias
 
 from . import _values
 from ._base import BaseSession
-from ._errors import Error
+from ._errors import Code, Error
 from ._handles import Call
 from ._library import ApprovalTask, library
 from ._objects import Request, _awaitable, _blocking, _hex
@@ -21,7 +21,7 @@ Approval: TypeAlias = dict[str, Any]
 _Verb = enum.IntEnum(
     "_Verb", "GET LIST REQUEST APPROVE DENY USE WITHDRAW RETRACT CANCEL POLICIES", start=0
 )
-_OUTAGES = ("UNREACHABLE", "TIMED_OUT", "NOT_CURRENT", "UNDECIDED", "BUSY")
+_OUTAGES = (Code.UNREACHABLE, Code.TIMED_OUT, Code.NOT_CURRENT, Code.UNDECIDED, Code.BUSY)
 _LOOK_S = 1.0
 
 
@@ -163,7 +163,7 @@ class _Waiting:
         pass
 
     def __exit__(self, _kind: object, error: BaseException | None, _trace: object) -> bool:
-        return isinstance(error, Error) and error.name in _OUTAGES
+        return isinstance(error, Error) and Code.of(error.name) in _OUTAGES
 
 
 class BaseApprovals:

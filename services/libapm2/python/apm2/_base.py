@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any, Generic, NoReturn, TypeVar
 
 from . import _values
-from ._errors import Closed, Error
+from ._errors import Closed, Code, Error
 from ._handles import Call, Held, Link
 from ._library import LeaseOptions, Place, ProofOptions, Question, library
 from ._trust import Trust
@@ -139,7 +139,7 @@ class BaseSession:
         try:
             return self._trust.review(call.answer(), args)
         except Error as error:
-            if error.name != "DENIED" or verb in _ARGUMENTS:
+            if Code.of(error.name) is not Code.DENIED or verb in _ARGUMENTS:
                 raise
         verbs = ", ".join(_ARGUMENTS)
         raise Error("DENIED", f"{verb!r} is not a verb of ask(); the verbs are {verbs}")
@@ -153,7 +153,7 @@ class BaseSession:
         try:
             return self._trust.review(call.answer(), {})
         except Error as error:
-            if error.name != "NOT_FOUND":
+            if Code.of(error.name) is not Code.NOT_FOUND:
                 raise
         return None
 

@@ -1,6 +1,28 @@
 """The package's exceptions."""
 
+import enum
 from typing import Any
+
+
+class Code(enum.Enum):
+    """The errors of libapm2 that the package itself acts on. OTHER stands for all the rest."""
+
+    BUSY = enum.auto()
+    CLOSED = enum.auto()
+    DB_UNREACHABLE = enum.auto()
+    DENIED = enum.auto()
+    HISTORY_CUT = enum.auto()
+    NOT_CURRENT = enum.auto()
+    NOT_FOUND = enum.auto()
+    PRUNED = enum.auto()
+    TIMED_OUT = enum.auto()
+    UNDECIDED = enum.auto()
+    UNREACHABLE = enum.auto()
+    OTHER = enum.auto()
+
+    @classmethod
+    def of(cls, name: str) -> "Code":
+        return cls.__members__.get(name, cls.OTHER)
 
 
 class Error(Exception):

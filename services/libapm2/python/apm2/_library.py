@@ -5,7 +5,7 @@ import os
 from ctypes import POINTER, Structure, c_bool, c_char, c_char_p, c_int, c_size_t, c_uint64, c_void_p
 from typing import Any
 
-from ._errors import Closed, Error
+from ._errors import Closed, Code, Error
 
 FOREVER = 2**64 - 1
 
@@ -16,9 +16,10 @@ class Detail(Structure):
     def raise_unless(self, is_good: bool) -> None:
         if is_good:
             return
-        if self.error == b"CLOSED":
+        name = self.error.decode()
+        if Code.of(name) is Code.CLOSED:
             raise Closed()
-        raise Error(self.error.decode(), self.text.decode(errors="replace"))
+        raise Error(name, self.text.decode(errors="replace"))
 
 
 class Question(Structure):

@@ -14,7 +14,7 @@ from typing import Any, Concatenate, Generic, ParamSpec, TypeAlias, TypeVar
 
 from . import _values
 from ._base import BaseSession
-from ._errors import Error
+from ._errors import Code, Error
 from ._handles import Call
 from ._library import Cleanup, ObserveQuery, Report, ReportItem, library
 from ._objects import Request
@@ -28,7 +28,7 @@ _OPS = ("put", "add", "remove", "subtract")
 _ITEM_MEMBERS = {"op", "id", "kind", "value", "amount", "file"}
 _LIST, _GET, _WATCH, _CONFLICTS, _LATE, _FILE, _PROOF = range(7)
 _WAIT_MS = 5000
-_OUTAGES = {"UNREACHABLE", "DB_UNREACHABLE", "TIMED_OUT", "BUSY", "NOT_CURRENT"}
+_OUTAGES = {Code.UNREACHABLE, Code.DB_UNREACHABLE, Code.TIMED_OUT, Code.BUSY, Code.NOT_CURRENT}
 _NOTHING: Any = object()
 
 
@@ -176,7 +176,7 @@ class Pages(Generic[_T]):
         try:
             page = _json(call)
         except Error as error:
-            if self.query.what == _WATCH and self.query.after and error.name in _OUTAGES:
+            if self.query.what == _WATCH and self.query.after and Code.of(error.name) in _OUTAGES:
                 return ()
             raise
         self.query.after = str(page.get("cursor", page.get("next", ""))).encode()

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any, NamedTuple, NoReturn
 
 from . import _values
-from ._errors import Closed, Error
+from ._errors import Closed, Code, Error
 from ._handles import Call, Link
 from ._library import Detail, Item, WatchOptions, library
 from ._values import Duration
@@ -171,9 +171,9 @@ class Following:
         try:
             yield
         except Error as error:
-            if error.name in ("CLOSED", "HISTORY_CUT", "PRUNED"):
+            if Code.of(error.name) in (Code.CLOSED, Code.HISTORY_CUT, Code.PRUNED):
                 raise
-            if error.name != "NOT_CURRENT":
+            if Code.of(error.name) is not Code.NOT_CURRENT:
                 self._fallback_end = time.monotonic() + _FOLLOW_FALLBACK_S
 
     def falls_back(self) -> bool:
