@@ -73,7 +73,6 @@ pq = dependency('libpq')
 yaml = dependency('yaml-0.1')
 microhttpd = dependency('libmicrohttpd')
 gnutls = dependency('gnutls')
-ssl = dependency('libssl') # the source of `apm2 etcd import`
 jose = dependency('jose')
 # Only its header: common/platform/net/http_client.c loads the library when it needs it.
 curl = dependency('libcurl').partial_dependency(compile_args: true, includes: true)

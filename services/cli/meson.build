@@ -121,7 +121,7 @@ cli_sources = files(
   'commands/cmd_top.c', 'commands/cmd_version.c',
 )
 
-cli_deps = [apm2_client_dep, platform_dep, pq, jansson, ssl]
+cli_deps = [apm2_client_dep, platform_dep, pq, jansson]
 cli_core = static_library('cli_core', cli_sources,
   c_args: ['-DAPM2_VERSION="' + meson.project_version() + '"'],
   c_pch: precompiled, override_options: lightly_optimised,

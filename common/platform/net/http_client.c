@@ -4,20 +4,25 @@
 #include <arpa/inet.h>
 #include <curl/curl.h>
 #include <dlfcn.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 
 #define LIBRARY "libcurl.so.4"
 #define PLAIN "http://"
 #define SECURE "https://"
+#define RECONNECT_MS 20
 
 /* ---- the library ---- */
 
 #define CURL_FUNCTIONS(X)                                                                          \
     X(global_init)                                                                                 \
+    X(easy_reset)                                                                                  \
     X(easy_init) X(easy_setopt) X(easy_perform) X(easy_getinfo) X(easy_cleanup) X(easy_strerror)
 
 #define FUNCTION_POINTER(name)                                                                     \
@@ -89,39 +94,81 @@ static size_t on_data(const char *data, size_t size, size_t n, void *body)
     return buf_append(body, data, size * n) ? size * n : 0;
 }
 
+static CURLcode set_pem(const struct library *curl, CURL *handle, CURLoption option,
+                        const char *text)
+{
+    const struct curl_blob pem = {(void *)(uintptr_t)text, strlen(text), CURL_BLOB_COPY};
+
+    return curl->easy_setopt(handle, option, &pem);
+}
+
 static CURLcode trust_only(const struct library *curl, CURL *handle, const char *authority)
 {
-    const struct curl_blob pem = {(void *)(uintptr_t)authority, strlen(authority), CURL_BLOB_COPY};
-
     (void)curl->easy_setopt(handle, CURLOPT_CAINFO, NULL);
     (void)curl->easy_setopt(handle, CURLOPT_CAPATH, NULL);
-    return curl->easy_setopt(handle, CURLOPT_CAINFO_BLOB, &pem);
+    return set_pem(curl, handle, CURLOPT_CAINFO_BLOB, authority);
+}
+
+/* The server is verified as OpenSSL does by default: up to a root, and with its two variables. Any
+ * bytes count as an answer, so that the caller can tell a foreign server from a silent one. */
+static void set_peer(const struct library *curl, CURL *handle, const struct http_peer *peer)
+{
+    const char *file = getenv("SSL_CERT_FILE"), *folder = getenv("SSL_CERT_DIR");
+
+    if (file != NULL)
+        (void)curl->easy_setopt(handle, CURLOPT_CAINFO, access(file, R_OK) == 0 ? file : NULL);
+    if (folder != NULL)
+        (void)curl->easy_setopt(handle, CURLOPT_CAPATH, folder);
+    (void)curl->easy_setopt(handle, CURLOPT_SSL_OPTIONS, (long)CURLSSLOPT_NO_PARTIALCHAIN);
+    (void)curl->easy_setopt(handle, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    (void)curl->easy_setopt(handle, CURLOPT_HTTP09_ALLOWED, 1L);
+    (void)curl->easy_setopt(handle, CURLOPT_CONNECTTIMEOUT, (long)peer->connect_s);
+    (void)curl->easy_setopt(handle, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    (void)curl->easy_setopt(handle, CURLOPT_LOW_SPEED_TIME, (long)peer->silence_s);
+    if (peer->certificate != NULL) {
+        (void)set_pem(curl, handle, CURLOPT_SSLCERT_BLOB, peer->certificate);
+        (void)set_pem(curl, handle, CURLOPT_SSLKEY_BLOB, peer->key);
+    }
+}
+
+static CURLcode perform_patiently(const struct library *curl, CURL *handle, uint32_t connect_s)
+{
+    const uint64_t end_ms = clock_mono_ms() + 1000 * (uint64_t)connect_s;
+    CURLcode code = CURLE_OK;
+
+    while ((code = curl->easy_perform(handle)) == CURLE_COULDNT_CONNECT && clock_mono_ms() < end_ms)
+        (void)poll(NULL, 0, RECONNECT_MS);
+    return code;
 }
 
 static CURLcode perform(const struct library *curl, CURL *handle,
                         const struct fetch_request *request)
 {
+    const struct http_peer *peer = request->peer;
     char type[] = "Content-Type: application/json";
     struct curl_slist typed = {type, NULL}, *headers = request->body != NULL ? &typed : NULL;
     struct curl_slist authorised = {NULL, headers};
 
-    if (request->bearer != NULL) {
+    if (request->bearer != NULL)
         authorised.data = mem_printf("Authorization: Bearer %s", request->bearer);
-        headers = &authorised;
-    }
+    else if (peer != NULL && peer->authorization != NULL)
+        authorised.data = mem_printf("Authorization: %s", peer->authorization);
+    if (peer != NULL)
+        set_peer(curl, handle, peer);
     (void)curl->easy_setopt(handle, CURLOPT_URL, request->url);
-    (void)curl->easy_setopt(handle, CURLOPT_HTTPHEADER, headers);
+    (void)curl->easy_setopt(handle, CURLOPT_HTTPHEADER,
+                            authorised.data != NULL ? &authorised : headers);
     (void)curl->easy_setopt(handle, CURLOPT_USERAGENT, "apm2");
     (void)curl->easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
     (void)curl->easy_setopt(handle, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
     if (request->body != NULL)
         (void)curl->easy_setopt(handle, CURLOPT_POSTFIELDS, request->body);
-    if (is_loopback(authority_of(request->url)))
+    if (peer != NULL || is_loopback(authority_of(request->url)))
         (void)curl->easy_setopt(handle, CURLOPT_PROXY, "");
     CURLcode code =
         request->authority != NULL ? trust_only(curl, handle, request->authority) : CURLE_OK;
     if (code == CURLE_OK)
-        code = curl->easy_perform(handle);
+        code = perform_patiently(curl, handle, peer != NULL ? peer->connect_s : 0);
     free(authorised.data);
     return code;
 }
@@ -130,16 +177,19 @@ enum apm_err http_fetch(const struct fetch_request *request, unsigned *ret_statu
                         struct buf *ret_body, struct error_detail *ret_detail)
 {
     struct library functions, *curl = &functions;
+    struct http_peer *peer = request->peer;
     char trouble[CURL_ERROR_SIZE] = "";
     struct buf body;
     long status = 0;
 
-    if (!http_url_is_safe(request->url))
+    if (peer == NULL && !http_url_is_safe(request->url))
         return explain(ret_detail, APM_ERR_BAD_INPUT,
                        "the URL must begin with https://, and have no blank and no user's name");
     if (request->bearer != NULL && !is_visible_ascii(request->bearer))
         return explain(ret_detail, APM_ERR_BAD_INPUT, "the token must be one word in ASCII");
-    CURL *handle = load_library(curl) ? curl->easy_init() : NULL;
+    CURL *handle = NULL;
+    if (load_library(curl))
+        handle = peer != NULL && peer->handle != NULL ? peer->handle : curl->easy_init();
     if (handle == NULL)
         return explain(ret_detail, APM_ERR_CONFIG, LIBRARY " cannot be loaded; install libcurl4");
     buf_init(&body, request->bytes_max);
@@ -148,7 +198,12 @@ enum apm_err http_fetch(const struct fetch_request *request, unsigned *ret_statu
     (void)curl->easy_setopt(handle, CURLOPT_WRITEDATA, &body);
     const CURLcode code = perform(curl, handle, request);
     (void)curl->easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
-    curl->easy_cleanup(handle);
+    if (peer != NULL) {
+        curl->easy_reset(handle); /* which keeps its connection */
+        peer->handle = handle;
+    } else {
+        curl->easy_cleanup(handle);
+    }
     if (code == CURLE_OK) {
         *ret_status = (unsigned)status;
         *ret_body = body;
@@ -158,6 +213,17 @@ enum apm_err http_fetch(const struct fetch_request *request, unsigned *ret_statu
     if (code == CURLE_WRITE_ERROR)
         return explain(ret_detail, APM_ERR_TOO_LARGE, "the answer has more than %zu bytes",
                        request->bytes_max);
-    return explain(ret_detail, APM_ERR_UNREACHABLE, "%.200s",
-                   trouble[0] != 0 ? trouble : curl->easy_strerror(code));
+    if (peer != NULL && code == CURLE_COULDNT_CONNECT)
+        return explain(ret_detail, APM_ERR_UNREACHABLE, "nothing accepts connections there");
+    return explain(ret_detail, peer != NULL && status != 0 ? APM_ERR_CLOSED : APM_ERR_UNREACHABLE,
+                   "%.200s", trouble[0] != 0 ? trouble : curl->easy_strerror(code));
+}
+
+void http_peer_close(struct http_peer *peer)
+{
+    struct library curl;
+
+    if (peer->handle != NULL && load_library(&curl))
+        curl.easy_cleanup(peer->handle);
+    peer->handle = NULL;
 }

@@ -4,6 +4,9 @@
  * It follows no redirect, and speaks plain HTTP only to loopback. HTTPS goes through the proxy that
  * `https_proxy` and `no_proxy` name. libcurl is loaded at the first call, because linking it would
  * add its thirty libraries to the start of every command.
+ *
+ * A request with a `peer` is one of many to a server that the operator has named. It uses no proxy,
+ * may speak plain HTTP to any host, and reuses the connection of the previous request.
  */
 #ifndef APM2_HTTP_CLIENT_H
 #define APM2_HTTP_CLIENT_H
@@ -11,21 +14,35 @@
 #include "common/platform/os/buf.h"
 #include "common/platform/os/explain.h"
 
+/* Set the members above `handle`, use it in one thread, and end it with http_peer_close. Without
+ * the request's `authority`, SSL_CERT_FILE and SSL_CERT_DIR can replace the system's. */
+struct http_peer {
+    const char *certificate, *key; /* the client's chain and its key, as PEM text; NULL: none */
+    const char *authorization;     /* the whole value of that header; may be NULL */
+    uint32_t connect_s;            /* a refused connection is tried again for so long */
+    uint32_t silence_s;            /* a request fails if nothing arrives for so long */
+    void *handle;
+};
+
 struct fetch_request {
     const char *url;
-    const char *body;      /* JSON, for a POST; NULL: a GET */
-    const char *bearer;    /* may be NULL */
-    const char *authority; /* the only certificates to trust, as PEM text; NULL: the system's */
-    uint64_t timeout_ms;
-    size_t bytes_max; /* of the answer */
+    const char *body;       /* JSON, for a POST; NULL: a GET */
+    const char *bearer;     /* may be NULL */
+    const char *authority;  /* the only certificates to trust, as PEM text; NULL: the system's */
+    uint64_t timeout_ms;    /* 0: none */
+    size_t bytes_max;       /* of the answer */
+    struct http_peer *peer; /* may be NULL */
 };
 
 /* Whether it is https://, or http:// with a loopback address, and names no user. */
 bool http_url_is_safe(const char *url);
 
 /* Succeeds with any status, and then *ret_body is a new buf for the caller to release. BAD_INPUT,
- * UNREACHABLE, TOO_LARGE, or CONFIG without libcurl. The detail does not repeat the URL. */
+ * UNREACHABLE, TOO_LARGE, CONFIG without libcurl, or CLOSED if a peer's answer breaks off. The
+ * detail does not repeat the URL. */
 WARN_UNUSED enum apm_err http_fetch(const struct fetch_request *request, unsigned *ret_status,
                                     struct buf *ret_body, struct error_detail *ret_detail);
+
+void http_peer_close(struct http_peer *peer);
 
 #endif

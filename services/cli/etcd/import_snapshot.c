@@ -250,7 +250,7 @@ enum apm_err import_snapshot_read(const struct import_reading *reading,
 }
 
 bool import_snapshot_is_current(const struct import_snapshot *snapshot,
-                                const struct import_source *source, struct command_error *ret_error)
+                                struct import_source *source, struct command_error *ret_error)
 {
     json_t *answer = import_source_call(
         source, "kv/range", json_pack("{s:s, s:b}", "key", ZERO_BYTE, "count_only", true),

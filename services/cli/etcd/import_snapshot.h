@@ -36,7 +36,7 @@ struct import_snapshot {
 enum import_depth { IMPORT_NAMES, IMPORT_SIZES, IMPORT_VALUES };
 
 struct import_reading {
-    const struct import_source *source;
+    struct import_source *source;
     const char *prefix;
     enum import_depth depth;
     struct import_progress *progress;
@@ -53,8 +53,7 @@ void import_snapshot_release(struct import_snapshot *snapshot);
 
 /* Whether etcd is still at the snapshot's revision. */
 bool import_snapshot_is_current(const struct import_snapshot *snapshot,
-                                const struct import_source *source,
-                                struct command_error *ret_error);
+                                struct import_source *source, struct command_error *ret_error);
 
 /* The name of a key that a client has changed between the two. NULL: only leases have run out. */
 const char *import_snapshot_find_change(const struct import_snapshot *before,

@@ -1,13 +1,11 @@
 #include "services/cli/etcd/import_source.h"
 
-#include <errno.h>
 #include <openssl/err.h>
 #include <openssl/http.h>
+#include <openssl/pem.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/time.h>
 
 #include "common/platform/os/buf.h"
 #include "common/platform/os/mem.h"
@@ -17,87 +15,46 @@
 #define READ_TIMEOUT_S 60
 #define ANSWER_BYTES_MAX (64u * MIB)
 
-static const char *last_trouble(void)
+/* NULL for NULL. */
+static const char *text_in(BIO *memory)
 {
-    unsigned long code = ERR_get_error();
-    const char *reason =
-        ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : ERR_reason_error_string(code);
+    char *text = NULL;
 
-    /* OpenSSL also retries a refused connection until its time is over. */
-    if (ERR_GET_LIB(code) == ERR_LIB_BIO && ERR_GET_REASON(code) == BIO_R_CONNECT_TIMEOUT)
-        return "nothing accepts connections there";
-    return reason != NULL ? reason : "no answer";
+    if (memory != NULL)
+        (void)BIO_get_mem_data(memory, &text);
+    return text;
 }
 
-/* NULL: it has failed. */
-static BIO *connect_to(const struct import_source *source)
-{
-    const struct timeval timeout = {.tv_sec = READ_TIMEOUT_S};
-    BIO *bio = BIO_new_connect(source->host);
-    SSL *session = NULL;
-
-    (void)BIO_set_conn_port(bio, source->port);
-    if (BIO_do_connect_retry(bio, CONNECT_TIMEOUT_S, 1) <= 0) {
-        BIO_free_all(bio);
-        return NULL;
-    }
-    int fd = (int)BIO_get_fd(bio, NULL);
-    (void)BIO_socket_nbio(fd, 0);
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout));
-    if (source->tls == NULL)
-        return bio;
-    const char *name = BIO_get_conn_hostname(bio);
-    bio = BIO_push(BIO_new_ssl(source->tls, 1), bio);
-    (void)BIO_get_ssl(bio, &session);
-    if (SSL_set1_host(session, name) == 1 && SSL_set_tlsext_host_name(session, name) == 1 &&
-        BIO_do_handshake(bio) == 1)
-        return bio;
-    BIO_free_all(bio);
-    return NULL;
-}
-
-/* With HTTP/1.0, an answer has no chunks and ends with its connection. */
-static void transfer(const struct import_source *source, const char *path, const char *body,
-                     struct buf *answer)
-{
-    bool has_token = source->token != NULL;
-    char *request =
-        mem_printf("POST /v3/%s HTTP/1.0\r\nHost: %s:%s\r\nContent-Length: %zu%s%s\r\n\r\n%s", path,
-                   source->host, source->port, strlen(body), has_token ? "\r\nAuthorization: " : "",
-                   has_token ? source->token : "", body);
-    BIO *bio = connect_to(source);
-    char part[16 * KIB];
-    int n = bio != NULL ? BIO_puts(bio, request) : 0;
-
-    while (n > 0 && !answer->overflow && (n = BIO_read(bio, part, sizeof(part))) > 0)
-        (void)buf_append(answer, part, (size_t)n);
-    BIO_free_all(bio);
-    free(request);
-}
-
-json_t *import_source_call(const struct import_source *source, const char *path, json_t *request,
+json_t *import_source_call(struct import_source *source, const char *path, json_t *request,
                            struct command_error *ret_error)
 {
     char *body = json_dumps(request, JSON_COMPACT);
-    struct buf text;
+    char *url = mem_printf("%s://%s:%s/v3/%s", source->is_tls ? "https" : "http", source->host,
+                           source->port, path);
+    const struct fetch_request fetch = {.url = url,
+                                        .body = body != NULL ? body : "{}",
+                                        .authority = text_in(source->authority),
+                                        .bytes_max = ANSWER_BYTES_MAX,
+                                        .peer = &source->peer};
+    struct error_detail why;
+    struct buf text = {0};
+    unsigned status = 0;
 
-    buf_init(&text, ANSWER_BYTES_MAX);
-    ERR_clear_error();
-    transfer(source, path, body != NULL ? body : "{}", &text);
-    const char *content = strstr(buf_str(&text), "\r\n\r\n");
-    json_t *answer = content != NULL && !text.overflow ? json_loads(content, 0, NULL) : NULL;
+    const enum apm_err err = http_fetch(&fetch, &status, &text, &why);
+    json_t *answer = err == APM_OK ? json_loads(buf_str(&text), 0, NULL) : NULL;
+    /* etcd has no code for most refusals, so only its words tell them apart. */
     const char *refusal = json_string_value(json_object_get(answer, "message"));
-    if (text.size == 0) {
-        (void)command_fail(ret_error, APM_ERR_UNREACHABLE, "etcd at %s:%s: %s", source->host,
-                           source->port, last_trouble());
-        command_hint(
-            ret_error,
-            source->tls == NULL
-                ? "check the URL, and that etcd runs"
-                : "check the URL; https may need --etcd-cacert, --etcd-cert and --etcd-key");
-    } else if (text.overflow) {
-        (void)command_fail(ret_error, APM_ERR_TOO_LARGE, "etcd's answer to %s exceeds 64 MiB",
-                           path);
+    if (err == APM_ERR_CONFIG) {
+        (void)command_fail(ret_error, err, "%s", why.text);
+    } else if (err == APM_ERR_UNREACHABLE) {
+        (void)command_fail(ret_error, err, "etcd at %s:%s: %s", source->host, source->port,
+                           why.text);
+        command_hint(ret_error,
+                     source->is_tls
+                         ? "check the URL; https may need --etcd-cacert, --etcd-cert and --etcd-key"
+                         : "check the URL, and that etcd runs");
+    } else if (err == APM_ERR_TOO_LARGE) {
+        (void)command_fail(ret_error, err, "etcd's answer to %s exceeds 64 MiB", path);
     } else if (refusal != NULL) {
         bool is_large = strstr(refusal, "larger than max") != NULL;
         (void)command_fail(ret_error, is_large ? APM_ERR_TOO_LARGE : APM_ERR_REJECTED,
@@ -113,6 +70,7 @@ json_t *import_source_call(const struct import_source *source, const char *path,
                      "give a client URL of etcd 3.4 or later that runs with --enable-grpc-gateway");
     }
     buf_release(&text);
+    free(url);
     free(body);
     json_decref(request);
     if (ret_error->err == APM_OK)
@@ -121,24 +79,69 @@ json_t *import_source_call(const struct import_source *source, const char *path,
     return NULL;
 }
 
+static const char *last_trouble(void)
+{
+    unsigned long code = ERR_get_error();
+    const char *reason =
+        ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : ERR_reason_error_string(code);
+
+    return reason != NULL ? reason : "it cannot be read";
+}
+
+/* Copies the file, which may be a pipe, and returns its first certificate. NULL: it has none. */
+static X509 *read_certificates(const char *path, BIO **ret_text)
+{
+    BIO *file = BIO_new_file(path, "r"), *text = *ret_text = BIO_new(BIO_s_mem());
+    char part[4 * KIB];
+
+    for (int n = 0; file != NULL && (n = BIO_read(file, part, sizeof(part))) > 0;)
+        (void)BIO_write(text, part, n);
+    BIO_free(file);
+    (void)BIO_write(text, "", 1);
+    BIO *reader = BIO_new_mem_buf(text_in(text), -1);
+    X509 *first = PEM_read_bio_X509_AUX(reader, NULL, NULL, NULL);
+    BIO_free(reader);
+    return first;
+}
+
+/* It is decrypted here, so that a passphrase is asked for once, and not for each connection. */
+static bool read_key(const char *path, const X509 *certificate, BIO **ret_text)
+{
+    BIO *file = BIO_new_file(path, "r"), *text = *ret_text = BIO_new(BIO_s_mem());
+    EVP_PKEY *key = file != NULL ? PEM_read_bio_PrivateKey(file, NULL, NULL, NULL) : NULL;
+    const bool is_read = key != NULL && X509_check_private_key(certificate, key) == 1 &&
+                         PEM_write_bio_PrivateKey(text, key, NULL, NULL, 0, NULL, NULL) == 1 &&
+                         BIO_write(text, "", 1) == 1;
+
+    EVP_PKEY_free(key);
+    BIO_free(file);
+    return is_read;
+}
+
+/* A wrong file is reported with its option, before anything is sent. */
 static enum apm_err open_tls(const struct invocation *invocation, struct import_source *source,
                              struct command_error *error)
 {
     const char *authority = invocation->option[OPTION_etcd_cacert],
                *certificate = invocation->option[OPTION_etcd_cert],
                *key = invocation->option[OPTION_etcd_key];
-    SSL_CTX *tls = source->tls = SSL_CTX_new(TLS_client_method());
+    X509 *first = NULL;
 
-    SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, NULL);
-    if ((authority != NULL ? SSL_CTX_load_verify_file(tls, authority)
-                           : SSL_CTX_set_default_verify_paths(tls)) != 1)
+    ERR_clear_error();
+    if (authority != NULL && (first = read_certificates(authority, &source->authority)) == NULL)
         return command_fail(error, APM_ERR_BAD_INPUT, "--etcd-cacert: %s", last_trouble());
-    if (certificate != NULL && SSL_CTX_use_certificate_chain_file(tls, certificate) != 1)
+    X509_free(first);
+    if (certificate == NULL)
+        return APM_OK;
+    if ((first = read_certificates(certificate, &source->certificate)) == NULL)
         return command_fail(error, APM_ERR_BAD_INPUT, "--etcd-cert: %s", last_trouble());
-    if (certificate != NULL &&
-        SSL_CTX_use_PrivateKey_file(tls, key != NULL ? key : certificate, SSL_FILETYPE_PEM) != 1)
+    const bool has_key = read_key(key != NULL ? key : certificate, first, &source->key);
+    X509_free(first);
+    if (!has_key)
         return command_fail(error, APM_ERR_BAD_INPUT,
                             "--etcd-key: give the PEM key of --etcd-cert (%s)", last_trouble());
+    source->peer.certificate = text_in(source->certificate);
+    source->peer.key = text_in(source->key);
     return APM_OK;
 }
 
@@ -153,6 +156,7 @@ static enum apm_err sign_in(struct import_source *source, const char *user,
     const char *token = json_string_value(json_object_get(answer, "token"));
 
     source->token = token != NULL ? mem_printf("%.*s", (int)strcspn(token, "\r\n"), token) : NULL;
+    source->peer.authorization = source->token;
     json_decref(answer);
     return error->err;
 }
@@ -171,6 +175,8 @@ enum apm_err import_source_open(const struct invocation *invocation, const char 
             ret_error, APM_ERR_USAGE,
             "give one URL of etcd without a user, as in https://etcd1.example.net:2379");
     (void)signal(SIGPIPE, SIG_IGN);
+    source->is_tls = is_tls != 0;
+    source->peer = (struct http_peer){.connect_s = CONNECT_TIMEOUT_S, .silence_s = READ_TIMEOUT_S};
     if (is_tls && open_tls(invocation, source, ret_error) != APM_OK)
         return ret_error->err;
     return user != NULL && user[0] != 0 ? sign_in(source, user, ret_error) : APM_OK;
@@ -180,6 +186,9 @@ void import_source_close(struct import_source *source)
 {
     OPENSSL_free(source->host);
     OPENSSL_free(source->port);
-    SSL_CTX_free(source->tls);
+    http_peer_close(&source->peer);
+    BIO_free(source->authority);
+    BIO_free(source->certificate);
+    BIO_free(source->key);
     free(source->token);
 }

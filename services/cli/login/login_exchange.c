@@ -65,12 +65,12 @@ static json_t *ask(const struct attempt *attempt, const char *route, json_t *inp
          *text = json_dumps(input, JSON_COMPACT);
     const uint64_t now_ms = clock_mono_ms();
     const struct fetch_request request = {
-        url,
-        text,
-        attempt->wish->token,
-        attempt->wish->authority,
-        attempt->deadline_ms > now_ms ? attempt->deadline_ms - now_ms : 1,
-        LARGE_JSON_BYTES_MAX};
+        .url = url,
+        .body = text,
+        .bearer = attempt->wish->token,
+        .authority = attempt->wish->authority,
+        .timeout_ms = attempt->deadline_ms > now_ms ? attempt->deadline_ms - now_ms : 1,
+        .bytes_max = LARGE_JSON_BYTES_MAX};
     struct error_detail detail = {""};
     unsigned status = 0;
     struct buf body;
