@@ -21,6 +21,12 @@ void ring_append(struct ring_link *links, uint32_t *first, uint32_t slot)
     ring_append_all(links, first, slot);
 }
 
+void ring_prepend(struct ring_link *links, uint32_t *first, uint32_t slot)
+{
+    ring_append(links, first, slot);
+    *first = slot;
+}
+
 void ring_remove(struct ring_link *links, uint32_t *first, uint32_t slot)
 {
     const struct ring_link link = links[slot];
@@ -29,4 +35,13 @@ void ring_remove(struct ring_link *links, uint32_t *first, uint32_t slot)
     links[link.next].previous = link.previous;
     if (*first == slot)
         *first = link.next == slot ? SLOT_NONE : link.next;
+}
+
+uint32_t ring_take(struct ring_link *links, uint32_t *first)
+{
+    const uint32_t slot = *first;
+
+    if (slot != SLOT_NONE)
+        ring_remove(links, first, slot);
+    return slot;
 }

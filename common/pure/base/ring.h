@@ -14,9 +14,12 @@ struct ring_link {
 };
 
 void ring_append(struct ring_link *links, uint32_t *first, uint32_t slot);
+void ring_prepend(struct ring_link *links, uint32_t *first, uint32_t slot);
 /* Appends all slots of the ring that begins with `other`. */
 void ring_append_all(struct ring_link *links, uint32_t *first, uint32_t other);
 void ring_remove(struct ring_link *links, uint32_t *first, uint32_t slot);
+/* Removes the first slot and returns it. SLOT_NONE: the ring is empty. */
+uint32_t ring_take(struct ring_link *links, uint32_t *first);
 
 /* SLOT_NONE after the last. */
 static inline uint32_t ring_next(const struct ring_link *links, uint32_t first, uint32_t slot)

@@ -46,6 +46,8 @@ struct mempool *mempool_new(const struct mempool_limits *limits, const struct de
     uint32_t n_entries = live_max + pool->committed_max + 1;
     pool->entries_max = n_entries;
     pool->entries = mem_new(n_entries, sizeof(*pool->entries));
+    pool->order = mem_new(n_entries, sizeof(*pool->order));
+    pool->wheel_links = mem_new(n_entries, sizeof(*pool->wheel_links));
     pool->listed = mem_new(MEMPOOL_BLOCKS_MAX * BLOCK_BUNDLES_MAX, sizeof(*pool->listed));
     pool->free = SLOT_NONE;
     const struct slot_index_config index = {
@@ -68,7 +70,7 @@ struct mempool *mempool_new(const struct mempool_limits *limits, const struct de
     pool->turns.queue.requests = mem_new(live_max, sizeof(struct fair_request));
     pool->turns.queue.sorted = mem_new(live_max, sizeof(struct fair_request *));
 
-    pool->live = pool->committed = (struct list){SLOT_NONE, SLOT_NONE};
+    pool->live = pool->committed = SLOT_NONE;
     pool->first_unsent = SLOT_NONE;
     for (uint32_t i = 0; i < WHEEL_BUCKETS; i++)
         pool->wheel[i] = SLOT_NONE;
@@ -93,7 +95,7 @@ void mempool_destroy(struct mempool **pool)
     if (it == NULL)
         return;
     *pool = NULL;
-    for (uint32_t at = it->live.first; at != SLOT_NONE; at = it->entries[at].order.next)
+    for (uint32_t at = it->live; at != SLOT_NONE; at = mempool_next_live(it, at))
         body_unref(&it->entries[at].body);
     mempool_shares_release(&it->origins);
     mempool_shares_release(&it->actors);
@@ -105,6 +107,8 @@ void mempool_destroy(struct mempool **pool)
     free(it->turns.of_tenants);
     free(it->turns.queue.requests);
     free(it->turns.queue.sorted);
+    free(it->order);
+    free(it->wheel_links);
     free(it->entries);
     free(it);
 }
@@ -289,7 +293,7 @@ bool mempool_drop(struct mempool *pool, const struct hash *id)
 
 void mempool_forget_holders(struct mempool *pool)
 {
-    for (uint32_t at = pool->live.first; at != SLOT_NONE; at = pool->entries[at].order.next)
+    for (uint32_t at = pool->live; at != SLOT_NONE; at = mempool_next_live(pool, at))
         pool->entries[at].holders = pool->entries[at].sent = 0;
 }
 
@@ -337,8 +341,7 @@ struct mempool_size mempool_size(const struct mempool *pool)
         .cost = pool->cost,
         .wanted = pool->n_wanted,
         .blocks = pool->n_blocks,
-        .oldest_ms =
-            pool->live.first == SLOT_NONE ? 0 : pool->entries[pool->live.first].received_ms,
+        .oldest_ms = pool->live == SLOT_NONE ? 0 : pool->entries[pool->live].received_ms,
     };
 }
 

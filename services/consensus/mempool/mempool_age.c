@@ -48,11 +48,11 @@ uint32_t mempool_expire(struct mempool *pool, uint64_t height, struct mempool_it
  * an offer may be lost like everything else. */
 static void begin_round(struct mempool *pool, uint64_t gap_ms, uint64_t now_ms)
 {
-    if (pool->live.first == SLOT_NONE)
+    if (pool->live == SLOT_NONE)
         return;
-    const struct mempool_entry *oldest = &pool->entries[pool->live.first];
+    const struct mempool_entry *oldest = &pool->entries[pool->live];
     if (oldest->n_offers > 0 && now_ms >= oldest->resent_ms + (gap_ms << (oldest->n_offers - 1)))
-        pool->first_unsent = pool->live.first;
+        pool->first_unsent = pool->live;
 }
 
 static bool take_place(struct mempool *pool, const struct mempool_entry *entry)
@@ -82,7 +82,7 @@ uint32_t mempool_resend(struct mempool *pool, uint64_t before_ms, uint64_t now_m
         if (entry->n_offers <= MEMPOOL_OFFER_DOUBLINGS)
             entry->n_offers++;
         ret_ids[n++] = entry->id;
-        pool->first_unsent = entry->order.next;
+        pool->first_unsent = mempool_next_live(pool, pool->first_unsent);
     }
     return n;
 }

@@ -80,7 +80,7 @@ void mempool_unmark(struct mempool *pool, const struct hash *block)
 
 static void forget(struct mempool *pool, uint32_t slot)
 {
-    mempool_order_remove(pool, &pool->committed, slot);
+    ring_remove(pool->order, &pool->committed, slot);
     pool->n_committed--;
     mempool_entry_want(pool, slot);
 }
@@ -88,9 +88,9 @@ static void forget(struct mempool *pool, uint32_t slot)
 static void append_committed(struct mempool *pool, uint32_t slot)
 {
     pool->entries[slot].state = ENTRY_COMMITTED;
-    mempool_order_append(pool, &pool->committed, slot);
+    ring_append(pool->order, &pool->committed, slot);
     if (++pool->n_committed > pool->committed_max)
-        forget(pool, pool->committed.first);
+        forget(pool, pool->committed);
 }
 
 void mempool_remember(struct mempool *pool, uint32_t slot)

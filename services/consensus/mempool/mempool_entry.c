@@ -2,57 +2,10 @@
 
 #include "common/pure/base/must.h"
 
-/* ---- lists ---- */
-
-void mempool_order_append(struct mempool *pool, struct list *list, uint32_t slot)
-{
-    pool->entries[slot].order = (struct entry_links){.next = SLOT_NONE, .prev = list->last};
-    if (list->last == SLOT_NONE)
-        list->first = slot;
-    else
-        pool->entries[list->last].order.next = slot;
-    list->last = slot;
-}
-
-void mempool_order_remove(struct mempool *pool, struct list *list, uint32_t slot)
-{
-    struct entry_links links = pool->entries[slot].order;
-    if (links.prev == SLOT_NONE)
-        list->first = links.next;
-    else
-        pool->entries[links.prev].order.next = links.next;
-    if (links.next == SLOT_NONE)
-        list->last = links.prev;
-    else
-        pool->entries[links.next].order.prev = links.prev;
-}
-
 static uint32_t *wheel_bucket(struct mempool *pool, uint64_t height)
 {
     return &pool->wheel[height % WHEEL_BUCKETS];
 }
-
-static void wheel_insert(struct mempool *pool, uint32_t slot)
-{
-    uint32_t *first = wheel_bucket(pool, pool->entries[slot].expiry_height);
-    pool->entries[slot].wheel = (struct entry_links){.next = *first, .prev = SLOT_NONE};
-    if (*first != SLOT_NONE)
-        pool->entries[*first].wheel.prev = slot;
-    *first = slot;
-}
-
-static void wheel_remove(struct mempool *pool, uint32_t slot)
-{
-    struct entry_links links = pool->entries[slot].wheel;
-    if (links.prev == SLOT_NONE)
-        *wheel_bucket(pool, pool->entries[slot].expiry_height) = links.next;
-    else
-        pool->entries[links.prev].wheel.next = links.next;
-    if (links.next != SLOT_NONE)
-        pool->entries[links.next].wheel.prev = links.prev;
-}
-
-/* ---- entries from one state to the next ---- */
 
 static uint32_t hash_of(const struct mempool *pool, const struct hash *id)
 {
@@ -70,12 +23,10 @@ uint32_t mempool_entry_find(const struct mempool *pool, const struct hash *id)
 
 uint32_t mempool_entry_new(struct mempool *pool, const struct hash *id, enum entry_state state)
 {
-    uint32_t slot = pool->free;
+    uint32_t slot = ring_take(pool->order, &pool->free);
     if (slot == SLOT_NONE) {
         MUST(pool->n_touched < pool->entries_max);
         slot = pool->n_touched++;
-    } else {
-        pool->free = pool->entries[slot].order.next;
     }
     pool->entries[slot] = (struct mempool_entry){.id = *id, .state = state};
     slot_index_insert_hashed(&pool->index, slot, hash_of(pool, id));
@@ -85,8 +36,8 @@ uint32_t mempool_entry_new(struct mempool *pool, const struct hash *id, enum ent
 void mempool_entry_free(struct mempool *pool, uint32_t slot)
 {
     slot_index_remove(&pool->index, slot);
-    pool->entries[slot] = (struct mempool_entry){.order = {.next = pool->free}};
-    pool->free = slot;
+    pool->entries[slot] = (struct mempool_entry){.state = ENTRY_FREE};
+    ring_prepend(pool->order, &pool->free, slot);
 }
 
 /* The blocks that list the entry have one body more, or one less. */
@@ -109,7 +60,7 @@ void mempool_entry_unwant(struct mempool *pool, uint32_t slot)
         return;
     }
     MUST(entry->state == ENTRY_COMMITTED);
-    mempool_order_remove(pool, &pool->committed, slot);
+    ring_remove(pool->order, &pool->committed, slot);
     pool->n_committed--;
     entry->is_committed = true;
 }
@@ -151,8 +102,8 @@ void mempool_entry_fill(struct mempool *pool, uint32_t slot, const struct mempoo
     entry->sent = entry->repeated = 0;
     entry->n_offers = 0;
     entry->resent_ms = 0;
-    mempool_order_append(pool, &pool->live, slot);
-    wheel_insert(pool, slot);
+    ring_append(pool->order, &pool->live, slot);
+    ring_prepend(pool->wheel_links, wheel_bucket(pool, entry->expiry_height), slot);
     if (pool->first_unsent == SLOT_NONE)
         pool->first_unsent = slot;
     pool->n_live++;
@@ -168,9 +119,9 @@ void mempool_entry_empty(struct mempool *pool, uint32_t slot)
     struct mempool_entry *entry = &pool->entries[slot];
     MUST(entry->state == ENTRY_LIVE);
     if (pool->first_unsent == slot)
-        pool->first_unsent = entry->order.next;
-    mempool_order_remove(pool, &pool->live, slot);
-    wheel_remove(pool, slot);
+        pool->first_unsent = mempool_next_live(pool, slot);
+    ring_remove(pool->order, &pool->live, slot);
+    ring_remove(pool->wheel_links, wheel_bucket(pool, entry->expiry_height), slot);
     mempool_shares_give(&pool->origins, entry->origin, entry->body->size);
     mempool_shares_give(&pool->actors, entry->actor, entry->body->size);
     mempool_shares_give(&pool->tenants, entry->tenant, entry->body->size);

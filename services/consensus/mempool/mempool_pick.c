@@ -103,7 +103,7 @@ static void add_request(struct mempool *pool, uint32_t slot, const struct mempoo
 static void add_requests(struct mempool *pool, uint64_t excluded,
                          const struct mempool_budget *budget)
 {
-    for (uint32_t at = pool->live.first; at != SLOT_NONE; at = pool->entries[at].order.next) {
+    for (uint32_t at = pool->live; at != SLOT_NONE; at = mempool_next_live(pool, at)) {
         if (!is_candidate(pool, &pool->entries[at], excluded, budget))
             continue;
         if (pool->turns.queue.n == 0)
@@ -179,15 +179,14 @@ static uint32_t next_pending(const struct mempool *pool, uint32_t at, uint64_t e
 {
     while (at != SLOT_NONE && (pool->entries[at].is_config != is_config ||
                                !may_propose(pool, &pool->entries[at], excluded, pool->height + 1)))
-        at = pool->entries[at].order.next;
+        at = mempool_next_live(pool, at);
     return at;
 }
 
 static void look_config(const struct mempool *pool, uint64_t excluded,
                         struct mempool_pending *pending)
 {
-    uint32_t at =
-        pool->n_config > 0 ? next_pending(pool, pool->live.first, excluded, true) : SLOT_NONE;
+    uint32_t at = pool->n_config > 0 ? next_pending(pool, pool->live, excluded, true) : SLOT_NONE;
 
     if (at == SLOT_NONE)
         return;
@@ -205,7 +204,7 @@ void mempool_look_pending(const struct mempool *pool, const struct mempool_chain
         return;
 
     look_config(pool, bits, ret_pending);
-    uint32_t at = next_pending(pool, pool->live.first, bits, false);
+    uint32_t at = next_pending(pool, pool->live, bits, false);
     if (at == SLOT_NONE)
         return;
     const struct mempool_entry *oldest = &pool->entries[at];

@@ -4,6 +4,7 @@
 #ifndef APM2_MEMPOOL_STATE_H
 #define APM2_MEMPOOL_STATE_H
 
+#include "common/pure/base/ring.h"
 #include "services/consensus/mempool/fair_queue.h"
 #include "services/consensus/mempool/mempool.h"
 #include "services/consensus/mempool/mempool_share.h"
@@ -18,16 +19,6 @@ enum entry_state {
     ENTRY_COMMITTED, /* no body; a marked block may list it again and want one */
 };
 
-struct list {
-    uint32_t first;
-    uint32_t last;
-};
-
-struct entry_links {
-    uint32_t next;
-    uint32_t prev;
-};
-
 struct mempool_entry {
     struct hash id;
     enum entry_state state;
@@ -38,13 +29,11 @@ struct mempool_entry {
     uint32_t origin;   /* slots of shares */
     uint32_t actor;
     uint32_t tenant;
-    uint64_t held;            /* bit per marked block */
-    uint64_t holders;         /* LIVE: bit per validator known to have it */
-    uint64_t sent;            /* likewise: bit per validator that was sent the body */
-    uint64_t repeated;        /* likewise, again since the last offer or block */
-    uint32_t n_offers;        /* LIVE */
-    struct entry_links order; /* LIVE: by arrival. COMMITTED: by commit. FREE: next only */
-    struct entry_links wheel; /* LIVE */
+    uint64_t held;     /* bit per marked block */
+    uint64_t holders;  /* LIVE: bit per validator known to have it */
+    uint64_t sent;     /* likewise: bit per validator that was sent the body */
+    uint64_t repeated; /* likewise, again since the last offer or block */
+    uint32_t n_offers; /* LIVE */
     struct body *body;
     uint64_t nonce;
     uint32_t cost;
@@ -117,11 +106,12 @@ struct mempool {
     uint32_t *listed; /* slots of block i's bundles: from i * BLOCK_BUNDLES_MAX */
 
     uint32_t entries_max;
-    uint32_t n_touched; /* entries beyond were never used: an idle pool stays small */
-    uint32_t free;      /* chain of those used before */
-    struct list live;
-    struct list committed;
-    uint32_t first_unsent; /* in live: the first not resent yet */
+    uint32_t n_touched;      /* entries beyond were never used: an idle pool stays small */
+    struct ring_link *order; /* by slot, for the next three rings */
+    uint32_t free;           /* those used before */
+    uint32_t live;           /* by arrival */
+    uint32_t committed;      /* by commit */
+    uint32_t first_unsent;   /* in live: the first not resent yet */
 
     uint32_t n_live;
     uint32_t n_config; /* of them */
@@ -133,11 +123,15 @@ struct mempool {
 
     uint64_t height;               /* of the chain */
     uint64_t wheel_at;             /* buckets up to this height are empty */
-    uint32_t wheel[WHEEL_BUCKETS]; /* first entry of each */
+    uint32_t wheel[WHEEL_BUCKETS]; /* a ring of live entries each, the newest first */
+    struct ring_link *wheel_links; /* by slot */
 };
 
-void mempool_order_append(struct mempool *pool, struct list *list, uint32_t slot);
-void mempool_order_remove(struct mempool *pool, struct list *list, uint32_t slot);
+/* The live entry that came after this one. SLOT_NONE: it is the newest. */
+static inline uint32_t mempool_next_live(const struct mempool *pool, uint32_t slot)
+{
+    return ring_next(pool->order, pool->live, slot);
+}
 
 uint32_t mempool_entry_find(const struct mempool *pool, const struct hash *id);
 uint32_t mempool_entry_new(struct mempool *pool, const struct hash *id, enum entry_state state);

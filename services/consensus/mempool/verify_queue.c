@@ -3,20 +3,20 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-static const struct verify_list empty = {SLOT_NONE, SLOT_NONE};
-
 void verify_queue_init(struct verify_queue *queue, uint32_t jobs_max, const struct slot_seed *seed)
 {
     *queue = (struct verify_queue){
         .jobs_max = jobs_max,
         .slots = mem_new(jobs_max, sizeof(*queue->slots)),
+        .links = mem_new(jobs_max, sizeof(*queue->links)),
         .free = SLOT_NONE,
         .lines = mem_new(jobs_max, sizeof(*queue->lines)),
+        .line_links = mem_new(jobs_max, sizeof(*queue->line_links)),
     };
     mempool_shares_init(&queue->origins, jobs_max, seed);
     mempool_shares_init(&queue->signers, jobs_max, seed);
     for (uint32_t i = 0; i < VERIFY_CLASSES; i++)
-        queue->classes[i] = empty;
+        queue->classes[i] = SLOT_NONE;
 }
 
 void verify_queue_release(struct verify_queue *queue)
@@ -25,53 +25,15 @@ void verify_queue_release(struct verify_queue *queue)
         body_unref(&queue->slots[i].job.body);
     mempool_shares_release(&queue->origins);
     mempool_shares_release(&queue->signers);
+    free(queue->line_links);
     free(queue->lines);
+    free(queue->links);
     free(queue->slots);
 }
 
-/* ---- lists of jobs ---- */
-
-void verify_list_append(struct verify_queue *queue, struct verify_list *list, uint32_t slot)
-{
-    queue->slots[slot].next = SLOT_NONE;
-    queue->slots[slot].prev = list->last;
-    if (list->last == SLOT_NONE)
-        list->first = slot;
-    else
-        queue->slots[list->last].next = slot;
-    list->last = slot;
-}
-
-static void list_remove(struct verify_queue *queue, struct verify_list *list, uint32_t slot)
-{
-    struct verify_slot *it = &queue->slots[slot];
-
-    *(it->prev == SLOT_NONE ? &list->first : &queue->slots[it->prev].next) = it->next;
-    *(it->next == SLOT_NONE ? &list->last : &queue->slots[it->next].prev) = it->prev;
-    it->rank = VERIFY_RANKS;
-}
-
-uint32_t verify_list_take(struct verify_queue *queue, struct verify_list *list)
-{
-    uint32_t slot = list->first;
-
-    if (slot != SLOT_NONE)
-        list_remove(queue, list, slot);
-    return slot;
-}
-
-/* ---- lines of a class ---- */
-
 static void append_line(struct verify_queue *queue, enum verify_class from, uint32_t line)
 {
-    struct verify_list *lines = &queue->classes[from];
-
-    queue->lines[line].next = SLOT_NONE;
-    if (lines->first == SLOT_NONE)
-        lines->first = line;
-    else
-        queue->lines[lines->last].next = line;
-    lines->last = line;
+    ring_append(queue->line_links, &queue->classes[from], line);
     queue->n_lines[from]++;
 }
 
@@ -83,20 +45,16 @@ static void pass_turn(struct verify_queue *queue)
 
 static uint32_t take_slot(struct verify_queue *queue)
 {
-    uint32_t slot = queue->free;
-
-    if (slot == SLOT_NONE) {
-        MUST(queue->n_touched < queue->jobs_max);
-        return queue->n_touched++;
-    }
-    queue->free = queue->slots[slot].next;
-    return slot;
+    if (queue->free != SLOT_NONE)
+        return ring_take(queue->links, &queue->free);
+    MUST(queue->n_touched < queue->jobs_max);
+    return queue->n_touched++;
 }
 
 static bool is_empty(const struct verify_line *line)
 {
     for (uint32_t i = 0; i < VERIFY_RANKS; i++)
-        if (line->ranks[i].first != SLOT_NONE)
+        if (line->ranks[i] != SLOT_NONE)
             return false;
     return true;
 }
@@ -130,7 +88,7 @@ uint32_t verify_queue_put(struct verify_queue *queue, const struct verify_job *j
     struct verify_line *line = &queue->lines[at];
 
     if (queue->origins.list[at].bundles == 1)
-        *line = (struct verify_line){.ranks = {empty, empty, empty}};
+        *line = (struct verify_line){.ranks = {SLOT_NONE, SLOT_NONE, SLOT_NONE}};
     queue->slots[slot] = (struct verify_slot){
         .job = *job,
         .line = at,
@@ -140,7 +98,7 @@ uint32_t verify_queue_put(struct verify_queue *queue, const struct verify_job *j
     };
     if (is_empty(line))
         append_line(queue, job->from, at);
-    verify_list_append(queue, &line->ranks[rank], slot);
+    ring_append(queue->links, &line->ranks[rank], slot);
     queue->n_waiting++;
     return slot;
 }
@@ -152,17 +110,17 @@ void verify_queue_hurry(struct verify_queue *queue, uint32_t slot, enum verify_r
 
     if (it->rank == VERIFY_RANKS || it->rank <= rank)
         return;
-    list_remove(queue, &line->ranks[it->rank], slot);
-    verify_list_append(queue, &line->ranks[rank], slot);
+    ring_remove(queue->links, &line->ranks[it->rank], slot);
+    ring_append(queue->links, &line->ranks[rank], slot);
     it->rank = rank;
 }
 
 /* Early ones alternate with older ordinary ones, or an origin could hold a bundle back for ever. */
 static enum verify_rank next_rank(const struct verify_queue *queue, const struct verify_line *line)
 {
-    uint32_t early = line->ranks[VERIFY_EARLY].first, other = line->ranks[VERIFY_ORDINARY].first;
+    uint32_t early = line->ranks[VERIFY_EARLY], other = line->ranks[VERIFY_ORDINARY];
 
-    if (line->ranks[VERIFY_LISTED].first != SLOT_NONE)
+    if (line->ranks[VERIFY_LISTED] != SLOT_NONE)
         return VERIFY_LISTED;
     if (early == SLOT_NONE || other == SLOT_NONE)
         return early == SLOT_NONE ? VERIFY_ORDINARY : VERIFY_EARLY;
@@ -176,13 +134,13 @@ uint32_t verify_queue_take(struct verify_queue *queue)
     while (queue->n_left == 0 || queue->n_lines[queue->turn] == 0)
         pass_turn(queue);
     enum verify_class from = queue->turn;
-    uint32_t at = queue->classes[from].first;
+    uint32_t at = ring_take(queue->line_links, &queue->classes[from]);
     struct verify_line *line = &queue->lines[at];
 
-    queue->classes[from].first = line->next;
     queue->n_lines[from]--;
     enum verify_rank rank = next_rank(queue, line);
-    uint32_t slot = verify_list_take(queue, &line->ranks[rank]);
+    uint32_t slot = ring_take(queue->links, &line->ranks[rank]);
+    queue->slots[slot].rank = VERIFY_RANKS;
     line->was_early = rank == VERIFY_EARLY;
     if (!is_empty(line))
         append_line(queue, from, at);
@@ -197,6 +155,6 @@ void verify_queue_free(struct verify_queue *queue, uint32_t slot)
 
     mempool_shares_give(&queue->origins, it->line, it->job.body->size);
     mempool_shares_give(&queue->signers, it->signer, it->job.body->size);
-    *it = (struct verify_slot){.next = queue->free};
-    queue->free = slot;
+    *it = (struct verify_slot){.number = 0};
+    ring_prepend(queue->links, &queue->free, slot);
 }

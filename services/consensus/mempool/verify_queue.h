@@ -16,6 +16,7 @@
 #ifndef APM2_VERIFY_QUEUE_H
 #define APM2_VERIFY_QUEUE_H
 
+#include "common/pure/base/ring.h"
 #include "common/pure/event/bundle.h"
 #include "services/consensus/mempool/body.h"
 #include "services/consensus/mempool/mempool_share.h"
@@ -49,34 +50,29 @@ struct verify_job {
 
 struct verify_slot {
     struct verify_job job;
-    uint32_t next; /* in its line, among the done, or among the free */
-    uint32_t prev;
     uint32_t line;
     uint32_t signer;       /* slot in `signers` */
     enum verify_rank rank; /* VERIFY_RANKS: it does not wait */
     uint64_t number;       /* in the order of arrival */
 };
 
-struct verify_list {
-    uint32_t first;
-    uint32_t last;
-};
-
 struct verify_line {
-    struct verify_list ranks[VERIFY_RANKS];
-    bool was_early; /* its last job */
-    uint32_t next;  /* line of the same class */
+    uint32_t ranks[VERIFY_RANKS]; /* rings of jobs */
+    bool was_early;               /* its last job */
 };
 
 struct verify_queue {
     uint32_t jobs_max;
     struct verify_slot *slots;
+    /* By slot: in its line, or among the free. Between take and free, they are the caller's. */
+    struct ring_link *links;
     uint32_t n_touched; /* slots beyond were never used */
     uint32_t free;
-    struct mempool_shares origins; /* what each has between put and free */
-    struct mempool_shares signers; /* likewise, of each origin's signers */
-    struct verify_line *lines;     /* by the origin's slot in `origins` */
-    struct verify_list classes[VERIFY_CLASSES];
+    struct mempool_shares origins;    /* what each has between put and free */
+    struct mempool_shares signers;    /* likewise, of each origin's signers */
+    struct verify_line *lines;        /* by the origin's slot in `origins` */
+    struct ring_link *line_links;     /* likewise */
+    uint32_t classes[VERIFY_CLASSES]; /* rings of lines */
     uint32_t n_lines[VERIFY_CLASSES];
     uint32_t turn;   /* the class that is served ... */
     uint32_t n_left; /* ... for so many more jobs */
@@ -97,9 +93,5 @@ void verify_queue_hurry(struct verify_queue *queue, uint32_t slot, enum verify_r
 /* The next whose turn it is. Some job must wait. */
 uint32_t verify_queue_take(struct verify_queue *queue);
 void verify_queue_free(struct verify_queue *queue, uint32_t slot);
-
-void verify_list_append(struct verify_queue *queue, struct verify_list *list, uint32_t slot);
-/* SLOT_NONE: the list is empty. */
-uint32_t verify_list_take(struct verify_queue *queue, struct verify_list *list);
 
 #endif
