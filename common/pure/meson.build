@@ -1,7 +1,7 @@
 # No I/O, clock, allocation or randomness: scripts/layers checks it.
 pure_sources = files(
   'base/err.c', 'base/hash.c', 'base/hlc.c', 'base/must.c', 'base/one_line.c', 'base/quantity.c', 'base/quote.c', 'base/slot_index.c',
-  'base/edit_distance.c', 'base/expiry.c', 'base/fair_line.c', 'base/hash_many.c', 'base/ring.c', 'base/ssh_key.c', 'base/text.c', 'base/treap.c', 'base/utf8.c',
+  'base/edit_distance.c', 'base/expiry.c', 'base/fair_line.c', 'base/hash_many.c', 'base/merge_line.c', 'base/ring.c', 'base/ssh_key.c', 'base/text.c', 'base/treap.c', 'base/utf8.c',
   'wire/reader.c', 'wire/wire.c', 'wire/wire_decode.c', 'wire/wire_encode.c',
   'wire/wire_print.c', 'wire/writer.c',
   'merkle/merkle.c',

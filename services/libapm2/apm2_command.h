@@ -1,5 +1,5 @@
 /*
- * apm2_command - what the `apm2` command needs of the engine beyond apm2.h.
+ * apm2_command - what the `apm2` command and the gateway need of the engine beyond apm2.h.
  *
  * Not installed, and not exported by the shared library: it may change with every version.
  */
@@ -170,6 +170,16 @@ struct apm2_window {
  */
 bool apm2_call_window(struct apm2_session *session, const struct apm2_window *window,
                       struct apm2_call **ret_call, struct apm2_error_detail *ret_detail);
+
+/* ---- reports ---- */
+
+struct apm2_report;
+struct buf;
+
+/* Encodes a report without a key or a signature, for the node on this host to write as its own.
+ * Pass a zeroed buffer, and release it also after a failure. */
+bool apm2_report_for_node(const struct apm2_report *report, struct buf *ret_bytes,
+                          struct apm2_error_detail *ret_detail);
 
 /* ---- leases that the session does not keep ---- */
 

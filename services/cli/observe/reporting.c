@@ -7,13 +7,13 @@
 #include <unistd.h>
 
 #include "common/platform/json/json_field.h"
-#include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/observe/report.h"
 #include "services/cli/cluster/observation.h"
 #include "services/cli/submit/submitter.h"
-#include "services/libapm2/observe/report_build.h"
+#include "services/libapm2/apm2_command.h"
 #include "common/platform/os/explain.h"
 
 #define KEY_HINT "name a key with the right %s, with --key or APM2_KEY"
@@ -64,14 +64,11 @@ static json_t *send_signed(struct observer *observer, const struct apm2_report *
 
 static json_t *send_as_node(struct observer *observer, const struct apm2_report *report)
 {
-    struct wire_signed_report head = {.stamp = feed_hlc(clock_wall_ms(), 0)};
     struct apm2_error_detail why;
-    struct built_report built;
     struct buf bytes = {0};
     json_t *result = NULL;
 
-    randombytes_buf(&head.writer, sizeof(head.writer));
-    if (report_build(report, &built, &why) && report_assemble(report, &built, head, &bytes, &why)) {
+    if (apm2_report_for_node(report, &bytes, &why)) {
         const struct wire_observe_relay relay = {.report = buf_span(&bytes)};
         result = observation_ask_json(
             observer->invocation,
@@ -81,14 +78,13 @@ static json_t *send_as_node(struct observer *observer, const struct apm2_report 
     } else {
         (void)command_fail_detail(&observer->error, &why);
     }
-    if (built.subtracts && observer->error.refusal == REFUSAL_UNKNOWN_OP)
+    if (report->items->op == APM2_OBSERVE_SUBTRACT && observer->error.refusal == REFUSAL_UNKNOWN_OP)
         (void)command_fail(&observer->error, APM_ERR_PROGRAM_TOO_OLD,
                            "this node's version cannot lower a count: upgrade it, and put version "
                            "5 of the rules in force");
     if (observer->error.err == APM_ERR_TIMED_OUT || observer->error.err == APM_ERR_CLOSED)
         (void)command_fail(&observer->error, APM_ERR_UNDECIDED,
                            "apm2-anti-entropy has not confirmed the report, which may still count");
-    buf_release(&built.items);
     buf_release(&bytes);
     return result;
 }

@@ -1,5 +1,6 @@
 /* Calls that write observations. */
 #include "services/libapm2/api/call.h"
+#include "services/libapm2/base/io.h"
 #include "services/libapm2/observe/delivery.h"
 
 static void stop(struct apm2_call *call)
@@ -61,4 +62,17 @@ bool apm2_call_report(struct apm2_session *session, const struct apm2_report *re
                       struct apm2_call **ret_call, struct apm2_error_detail *ret_detail)
 {
     return call_hand_out(call_report(session, report, CALL_PUBLIC, ret_detail), ret_call);
+}
+
+bool apm2_report_for_node(const struct apm2_report *report, struct buf *ret_bytes,
+                          struct apm2_error_detail *ret_detail)
+{
+    struct wire_signed_report head = {.stamp = feed_hlc(io_wall_ms(), 0)};
+    struct built_report built;
+
+    io_random(&head.writer, sizeof(head.writer));
+    const bool is_built = report_build(report, &built, ret_detail) &&
+                          report_assemble(report, &built, head, ret_bytes, ret_detail);
+    buf_release(&built.items);
+    return is_built;
 }

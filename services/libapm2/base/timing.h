@@ -1,5 +1,5 @@
 /*
- * timing - arithmetic of deadlines, exponential backoff, and an estimator of round trips.
+ * timing - exponential backoff, and an estimator of round trips.
  */
 #ifndef APM2_TIMING_H
 #define APM2_TIMING_H
@@ -7,21 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-static inline uint64_t earlier_ms(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms < b_ms ? a_ms : b_ms;
-}
-
-/* Saturates, so that a wait for ever stays one. */
-static inline uint64_t after_ms(uint64_t at_ms, uint64_t span_ms)
-{
-    return span_ms > UINT64_MAX - at_ms ? UINT64_MAX : at_ms + span_ms;
-}
-
-static inline uint64_t later_ms(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms > b_ms ? a_ms : b_ms;
-}
+#include "common/pure/base/deadline.h"
 
 /* `first_ms`, doubled for each earlier failure, up to `max_ms`. */
 uint64_t retry_pause_ms(uint64_t first_ms, uint32_t n_failures, uint64_t max_ms);

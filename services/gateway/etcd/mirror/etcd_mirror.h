@@ -11,7 +11,7 @@
 #define APM2_ETCD_MIRROR_H
 
 #include "common/pure/base/list.h"
-#include "services/libapm2/engine/merge_rules.h"
+#include "common/pure/base/merge_line.h"
 #include "services/gateway/etcd/message/etcd_error.h"
 #include "services/gateway/etcd/mirror/etcd_budget.h"
 #include "services/gateway/etcd/mirror/etcd_load.h"
