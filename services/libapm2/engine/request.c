@@ -327,8 +327,7 @@ void requests_send_again(struct engine *engine)
     uint64_t now_ms = io_now_ms();
 
     /* Those that never left go behind those that did. */
-    while (requests->unsent.first != NULL)
-        list_append(&requests->sent, requests->unsent.first);
+    list_append_all(&requests->sent, &requests->unsent);
     for (struct list_link *link = requests->sent.first, *next; link != NULL; link = next) {
         struct request *request = OWNER_OF(link, struct request, link);
         next = link->next;

@@ -55,12 +55,6 @@ static void go_on_soon(struct job *job)
     timer_start(&job->turn, job->request.caller, 0, go_on, job);
 }
 
-static void move_all(struct list *to, struct list *from)
-{
-    while (from->first != NULL)
-        list_append(to, from->first);
-}
-
 /* ---- one lease ---- */
 
 static struct lease *find_or_add(struct etcd_memory *memory, int64_t id)
@@ -85,8 +79,8 @@ static void settle(struct etcd_memory *memory, struct lease *lease)
         return;
     if (lease->active.first != NULL) {
         lease->owner = OWNER_OF(lease->active.first, struct keep_alive, in_lease);
-        move_all(&lease->served, &lease->active);
-        move_all(&lease->served, &lease->passive);
+        list_append_all(&lease->served, &lease->active);
+        list_append_all(&lease->served, &lease->passive);
         lease->grant = mem_new(1, sizeof(*lease->grant));
         *lease->grant = (struct etcd_grant){
             .request = &lease->owner->job->request, .done = on_renewed, .state = lease};
@@ -138,7 +132,7 @@ static void drop(struct job *job, struct keep_alive *keep_alive)
     list_remove(&keep_alive->in_lease);
     if (lease != NULL && lease->owner == keep_alive) {
         end_renewal(lease);
-        move_all(&lease->active, &lease->served);
+        list_append_all(&lease->active, &lease->served);
     }
     if (lease != NULL)
         settle(job->request.memory, lease);
@@ -152,7 +146,7 @@ static void release(void *state)
 {
     struct job *job = state;
 
-    move_all(&job->active, &job->passive);
+    list_append_all(&job->active, &job->passive);
     for (struct list_link *link = job->active.last, *previous; link != NULL; link = previous) {
         previous = link->previous;
         drop(job, OWNER_OF(link, struct keep_alive, in_job));

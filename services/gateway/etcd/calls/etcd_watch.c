@@ -419,8 +419,7 @@ static void read_wishes(void *state)
     for (uint32_t n = 0; n < WISHES_MAX && exchange_has_room(request->exchange); n++)
         if (!read_wish(job) || !exchange_fits(request->exchange, 0))
             break;
-    while (job->unasked.first != NULL)
-        list_append(&job->asked, job->unasked.first);
+    list_append_all(&job->asked, &job->unasked);
     if (job->asked.first != NULL)
         sync_wishes(job);
     else if (job->n_watchers == 0 && etcd_request_has_read_all(request))

@@ -326,8 +326,7 @@ static void probe(struct etcd_mirror *mirror)
         return;
     }
     timer_cancel(&mirror->gather);
-    while (mirror->unasked.first != NULL)
-        list_append(&mirror->asked, mirror->unasked.first);
+    list_append_all(&mirror->asked, &mirror->unasked);
     mirror->probed_at = mirror->is_ready ? mirror->follower.revision : 0;
     const struct compaction_name name = compaction_name(mirror);
     const struct apm2_selection floor = {
