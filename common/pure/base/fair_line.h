@@ -29,8 +29,7 @@ struct fair_line {
     } places[FAIR_LINE_MAX + 1];
 };
 
-/* Returns the item that has no place in the line (any more), perhaps the new one; NULL: all have.
- */
+/* If the line was full, returns the item that has to go, perhaps the new one. Otherwise NULL. */
 void *fair_line_put(struct fair_line *line, uint64_t group, const struct key *asker, void *item);
 
 void *fair_line_take(struct fair_line *line, uint32_t place);

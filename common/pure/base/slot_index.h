@@ -1,5 +1,5 @@
 /*
- * slot_index - finds a slot of an array by its key: the program's one hash table.
+ * slot_index - finds a slot of an array by its key, in a hash table of bounded size.
  *
  * Pure. The array with the keys and the index's own memory are the caller's. The hash
  * (SipHash) is seeded, so that nobody who chooses keys can make them collide. The index has
