@@ -24,7 +24,7 @@ pure_sources = files(
   'observe/report.c', 'observe/pending.c', 'observe/space_set.c', 'observe/witness.c',
   'governance/electorate.c', 'governance/headcount.c', 'governance/limit.c', 'governance/parameter.c',
   'governance/room.c', 'governance/rules.c',
-  'fetch/history.c', 'fetch/planner.c', 'fetch/sources.c', 'fetch/state_fetch.c', 'fetch/state_survey.c', 'fetch/strikes.c',
+  'fetch/block_fetch.c', 'fetch/history.c', 'fetch/planner.c', 'fetch/sources.c', 'fetch/state_fetch.c', 'fetch/state_survey.c', 'fetch/strikes.c',
   'ledger/anchor.c', 'ledger/backup_fate.c', 'ledger/prune_goal.c',
   'health/growth.c', 'health/reasons.c', 'health/remedy.c', 'health/verdict.c', 'health/verdict_catch_up.c', 'health/verdict_validators.c',
   'ledger/ledger.c', 'ledger/ledger_proof.c', 'ledger/records.c', 'ledger/replay.c',

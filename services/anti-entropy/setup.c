@@ -282,7 +282,7 @@ void anti_entropy_follow(struct anti_entropy *entropy)
         entropy->roster.members = *next;
         const struct exchange_config config = configure_exchange(entropy);
         exchange_follow(&entropy->replicator.exchange, &config);
-        catch_up_follow(&entropy->fetcher.run, config.n);
+        sources_follow(&entropy->fetcher.run.fetch.sources, config.n);
         name_validators(entropy);
         may =
             bus_set_peers(entropy->peers.bus, peers, list_peers(entropy, peers), &detail) == APM_OK;

@@ -29,8 +29,8 @@ static void put_catch_up(const struct catch_up *run, struct buf *body)
     buf_printf(body,
                "{\"is_active\":%s,\"height\":%llu,\"tip\":%llu,\"last\":{\"blocks\":%llu,"
                "\"bytes\":%llu,\"took_ms\":%llu}}",
-               run->is_active ? "true" : "false", (unsigned long long)run->committed,
-               (unsigned long long)run->tip, (unsigned long long)run->last.blocks,
+               run->fetch.is_active ? "true" : "false", (unsigned long long)run->committed,
+               (unsigned long long)run->fetch.tip, (unsigned long long)run->last.blocks,
                (unsigned long long)run->last.bytes, (unsigned long long)run->last.took_ms);
 }
 

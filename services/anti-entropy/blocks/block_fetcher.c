@@ -9,44 +9,55 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
-/* ---- actions ---- */
+/* Every event begins here, so that the machine knows the time. */
+static struct catch_up *run_now(struct block_fetcher *fetcher)
+{
+    fetcher->run.fetch.now_ms = clock_mono_ms();
+    return &fetcher->run;
+}
 
-/* Requests that did not leave: told to the core after its other actions. */
+static struct kept_range *kept_for(struct block_fetcher *fetcher, const struct range_slot *slot)
+{
+    return &fetcher->kept[slot - fetcher->run.fetch.slots];
+}
+
+/* ---- what goes out ---- */
+
+/* Requests that did not leave. They wait until all others have been sent. */
 struct unsent {
     uint32_t n;
     struct {
         uint32_t peer;
         uint64_t request;
-    } list[CATCH_UP_SLOTS];
+    } list[BLOCK_FETCH_SLOTS];
 };
 
-static void request(struct block_fetcher *fetcher, const struct catch_up_action *action,
-                    struct unsent *unsent)
+static void send_requests(struct block_fetcher *fetcher, struct unsent *unsent)
 {
-    if (data_peers_send(fetcher->peers, action->peer, WIRE_range_request, &action->request))
-        return;
-    MUST(unsent->n < CATCH_UP_SLOTS); /* each slot is asked for once at a time */
-    unsent->list[unsent->n].peer = action->peer;
-    unsent->list[unsent->n++].request = action->request.request;
+    struct block_fetch *fetch = &fetcher->run.fetch;
+    struct range_slot *slot;
+    uint32_t peer;
+
+    while ((slot = block_fetch_choose(fetch, &peer)) != NULL) {
+        const struct wire_range_request request = block_fetch_ask(fetch, slot, peer);
+        if (data_peers_send(fetcher->peers, peer, WIRE_range_request, &request))
+            continue;
+        MUST(unsent->n < BLOCK_FETCH_SLOTS); /* each slot is asked for once at a time */
+        unsent->list[unsent->n].peer = peer;
+        unsent->list[unsent->n++].request = request.request;
+    }
 }
 
-static void keep(struct block_fetcher *fetcher, uint32_t slot, const struct wire_range *range)
+static bool ask_consensus(struct block_fetcher *fetcher)
 {
-    struct kept_range *kept = &fetcher->kept[slot];
-    size_t max = wire_encoded_max(WIRE_range, range);
+    const struct range_slot *slot = fetcher->run.offered;
+    struct wire_offer_range offer = {.request = fetcher->run.question};
 
-    kept->frame = mem_new(1, max);
-    kept->size = wire_encode(WIRE_range, range, kept->frame, max);
-    MUST(kept->size > 0);
-    data_peers_count_in(fetcher->peers, kept->size);
-}
-
-static bool ask_consensus(struct block_fetcher *fetcher, const struct catch_up_action *action)
-{
-    struct wire_offer_range offer = {.request = action->question, .from = action->peer};
-
-    if (action->slot < CATCH_UP_SLOTS)
-        offer.range = span_of(fetcher->kept[action->slot].frame, fetcher->kept[action->slot].size);
+    if (slot != NULL) {
+        const struct kept_range *kept = kept_for(fetcher, slot);
+        offer.from = slot->peer;
+        offer.range = span_of(kept->frame, kept->size);
+    }
     size_t max = wire_encoded_max(WIRE_offer_range, &offer);
     uint8_t *out = mem_new(1, max);
     size_t size = wire_encode(WIRE_offer_range, &offer, out, max);
@@ -56,101 +67,83 @@ static bool ask_consensus(struct block_fetcher *fetcher, const struct catch_up_a
     return is_sent;
 }
 
-static void say(const struct catch_up *run)
+void block_fetcher_turn(struct block_fetcher *fetcher)
 {
-    if (run->is_active)
-        LOG_INFO("catching_up", F_U64("height", run->committed), F_U64("tip", run->tip));
-    else
-        LOG_INFO("caught_up", F_U64("height", run->committed), F_U64("blocks", run->last.blocks),
-                 F_U64("bytes", run->last.bytes), F_U64("took_ms", run->last.took_ms),
-                 F_U64("overdue", run->n_overdue));
-}
+    struct catch_up *run = run_now(fetcher);
+    struct unsent unsent = {.n = 0};
+    uint32_t peer;
 
-/* False: consensus cannot be asked. */
-static bool act(struct block_fetcher *fetcher, const struct catch_up_action *action,
-                const struct catch_up_input *input, struct unsent *unsent)
-{
-    switch (action->kind) {
-    case CATCH_UP_DO_REQUEST:
-        request(fetcher, action, unsent);
-        break;
-    case CATCH_UP_DO_KEEP:
-        keep(fetcher, action->slot, input->range);
-        break;
-    case CATCH_UP_DO_ASK:
-        return ask_consensus(fetcher, action);
-    case CATCH_UP_DO_ACCUSE:
-        data_peers_report_strike(fetcher->peers, action->peer, action->accuse.reason,
-                                 action->accuse.what);
-        break;
-    case CATCH_UP_DO_SAY:
-        say(&fetcher->run);
-        break;
+    if (run->fetch.is_active) {
+        while ((peer = block_fetch_expire(&run->fetch)) != SOURCE_NONE)
+            data_peers_report_strike(fetcher->peers, peer, STRIKE_WITHHELD, "range of blocks");
+        send_requests(fetcher, &unsent);
     }
-    return true;
+    if (catch_up_ask(run) && !ask_consensus(fetcher))
+        catch_up_unasked(run_now(fetcher));
+    while (unsent.n > 0) {
+        unsent.n--;
+        block_fetch_unsent(&run_now(fetcher)->fetch, unsent.list[unsent.n].peer,
+                           unsent.list[unsent.n].request);
+        send_requests(fetcher, &unsent);
+    }
 }
 
-/* ---- inputs ---- */
+/* ---- what comes in ---- */
+
+static void keep(struct block_fetcher *fetcher, const struct range_slot *slot,
+                 const struct wire_range *range)
+{
+    struct kept_range *kept = kept_for(fetcher, slot);
+    size_t max = wire_encoded_max(WIRE_range, range);
+
+    kept->frame = mem_new(1, max);
+    kept->size = wire_encode(WIRE_range, range, kept->frame, max);
+    MUST(kept->size > 0);
+    data_peers_count_in(fetcher->peers, kept->size);
+}
 
 static void drop_needless(struct block_fetcher *fetcher)
 {
-    for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++) {
-        if (fetcher->run.slots[i].state == SLOT_READY)
+    for (uint32_t i = 0; i < BLOCK_FETCH_SLOTS; i++) {
+        if (fetcher->run.fetch.slots[i].state == RANGE_READY)
             continue;
         free(fetcher->kept[i].frame);
         fetcher->kept[i] = (struct kept_range){.frame = NULL};
     }
 }
 
-static void step(struct block_fetcher *fetcher, struct catch_up_input *input, struct unsent *unsent)
+static void say(const struct catch_up *run)
 {
-    struct catch_up_actions actions;
-    bool is_asked = true;
-
-    input->now_ms = clock_mono_ms();
-    catch_up_step(&fetcher->run, input, &actions);
-    for (uint32_t i = 0; i < actions.n; i++)
-        is_asked &= act(fetcher, &actions.list[i], input, unsent);
-    drop_needless(fetcher);
-    if (!is_asked)
-        step(fetcher, &(struct catch_up_input){.kind = CATCH_UP_UNASKED}, unsent);
-}
-
-static void take(struct block_fetcher *fetcher, struct catch_up_input *input)
-{
-    struct unsent unsent = {.n = 0};
-
-    step(fetcher, input, &unsent);
-    while (unsent.n > 0) {
-        unsent.n--;
-        struct catch_up_input next = {.kind = CATCH_UP_UNSENT,
-                                      .from = unsent.list[unsent.n].peer,
-                                      .unsent = unsent.list[unsent.n].request};
-        step(fetcher, &next, &unsent);
-    }
+    if (run->fetch.is_active)
+        LOG_INFO("catching_up", F_U64("height", run->committed), F_U64("tip", run->fetch.tip));
+    else
+        LOG_INFO("caught_up", F_U64("height", run->committed), F_U64("blocks", run->last.blocks),
+                 F_U64("bytes", run->last.bytes), F_U64("took_ms", run->last.took_ms),
+                 F_U64("overdue", run->fetch.n_overdue));
 }
 
 void block_fetcher_heard(struct block_fetcher *fetcher, uint32_t peer)
 {
-    take(fetcher, &(struct catch_up_input){.kind = CATCH_UP_HEARD, .from = peer});
-}
+    struct sources *sources = &run_now(fetcher)->fetch.sources;
 
-void block_fetcher_turn(struct block_fetcher *fetcher)
-{
-    take(fetcher, &(struct catch_up_input){.kind = CATCH_UP_TICK});
+    sources_hear(sources, sources->heard | UINT64_C(1) << peer);
 }
 
 void block_fetcher_on_range(struct block_fetcher *fetcher, uint32_t from,
                             const struct wire_range *message)
 {
-    take(fetcher, &(struct catch_up_input){.kind = CATCH_UP_RANGE, .from = from, .range = message});
+    const struct catch_up_news news = catch_up_take_range(run_now(fetcher), from, message);
+
+    if (news.reason != STRIKE_NONE)
+        data_peers_report_strike(fetcher->peers, news.peer, news.reason, news.what);
+    if (news.kept != NULL)
+        keep(fetcher, news.kept, message);
 }
 
 void block_fetcher_on_pruned(struct block_fetcher *fetcher, uint32_t from,
                              const struct wire_pruned *message)
 {
-    take(fetcher,
-         &(struct catch_up_input){.kind = CATCH_UP_PRUNED, .from = from, .pruned = message});
+    block_fetch_pruned(&run_now(fetcher)->fetch, from, message);
 }
 
 static void on_consensus(void *arg, struct span frame)
@@ -160,22 +153,28 @@ static void on_consensus(void *arg, struct span frame)
 
     if (wire_decode_as(WIRE_offer_reply, frame, &reply) != WIRE_OK)
         return;
-    struct catch_up_input input = {.kind = CATCH_UP_REPLY};
-    input.reply.request = reply.request;
-    input.reply.is_busy = admin_err_named(reply.error) == APM_ERR_BUSY;
-    input.reply.is_refused = admin_err_named(reply.error) == APM_ERR_REJECTED;
-    input.reply.committed = reply.committed_height;
-    input.reply.tip = reply.tip_height;
-    input.reply.beat_ms = beat_next_ms(fetcher->env->node, clock_mono_ms(), CATCH_UP_REST_MS);
-    take(fetcher, &input);
+    const struct catch_up_reply facts = {
+        .request = reply.request,
+        .is_busy = admin_err_named(reply.error) == APM_ERR_BUSY,
+        .is_refused = admin_err_named(reply.error) == APM_ERR_REJECTED,
+        .committed = reply.committed_height,
+        .tip = reply.tip_height,
+        .beat_ms = beat_next_ms(fetcher->env->node, clock_mono_ms(), CATCH_UP_REST_MS),
+    };
+    const struct catch_up_news news = catch_up_take_reply(run_now(fetcher), &facts);
+    if (news.reason != STRIKE_NONE)
+        data_peers_report_strike(fetcher->peers, news.peer, news.reason, news.what);
+    if (news.has_begun_or_ended)
+        say(&fetcher->run);
+    drop_needless(fetcher);
 }
 
 /* ---- life ---- */
 
 enum apm_err block_fetcher_start(struct block_fetcher *fetcher)
 {
-    const struct catch_up_config config = {
-        .set = &fetcher->roster->members.members.set,
+    const struct block_fetch_config config = {
+        .role = BLOCK_FETCH_PARALLEL,
         .strikes = fetcher->peers->strikes,
         .self = fetcher->roster->self,
         .n = fetcher->roster->members.members.n,
@@ -190,7 +189,8 @@ enum apm_err block_fetcher_start(struct block_fetcher *fetcher)
         .arg = fetcher,
     };
 
-    catch_up_init(&fetcher->run, &config);
+    fetcher->run.set = &fetcher->roster->members.members.set;
+    block_fetch_init(&fetcher->run.fetch, &config);
     enum apm_err err = admin_path(fetcher->env->run_dir, "apm2-consensus", path);
     return err == APM_OK ? sibling_open(&consensus, &fetcher->consensus) : err;
 }
@@ -198,6 +198,6 @@ enum apm_err block_fetcher_start(struct block_fetcher *fetcher)
 void block_fetcher_stop(struct block_fetcher *fetcher)
 {
     sibling_close(&fetcher->consensus);
-    for (uint32_t i = 0; i < CATCH_UP_SLOTS; i++)
+    for (uint32_t i = 0; i < BLOCK_FETCH_SLOTS; i++)
         free(fetcher->kept[i].frame);
 }

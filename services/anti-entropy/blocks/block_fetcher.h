@@ -1,8 +1,8 @@
 /*
  * block_fetcher - fetches the committed blocks that this node's consensus lacks.
  *
- * core/catch_up.c decides; this executes its actions: requests to peers, and questions to consensus
- * over its local socket. It keeps the ranges that wait for consensus.
+ * common/pure/fetch/block_fetch.h and core/catch_up.h decide. This sends the requests to peers, and
+ * the questions to consensus over its local socket. It keeps the ranges that wait for consensus.
  */
 #ifndef APM2_ANTI_ENTROPY_BLOCK_FETCHER_H
 #define APM2_ANTI_ENTROPY_BLOCK_FETCHER_H
@@ -20,11 +20,11 @@ struct block_fetcher {
 
     struct sibling_client *consensus;
     struct catch_up run;
-    /* The range message in each slot that is READY, owned. */
+    /* The range message in each slot that is ready, owned. */
     struct kept_range {
         uint8_t *frame;
         size_t size;
-    } kept[CATCH_UP_SLOTS];
+    } kept[BLOCK_FETCH_SLOTS];
 };
 
 enum apm_err block_fetcher_start(struct block_fetcher *fetcher);

@@ -5,7 +5,7 @@
 #include "common/platform/os/log.h"
 #include "common/platform/service/admin_json.h"
 #include "common/pure/base/hash.h"
-#include "services/anti-entropy/core/catch_up.h"
+#include "common/pure/fetch/planner.h"
 #include "services/anti-entropy/core/range_check.h"
 
 /* Requests of block_fetcher.c count from 1 on and never come so far. */

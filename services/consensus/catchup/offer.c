@@ -20,7 +20,7 @@ static void reply(struct syncer *sync, const struct client_ref *client, uint64_t
         .executed_height = sync->driver->view.executed_height,
         .tip_height = peers_tip_height(sync->peers),
         .room = has_room ? COMMIT_LOG_MAX - sync->log->n : 0,
-        .is_voting = sync->driver->phase == NODE_RUNNING && !sync->is_active,
+        .is_voting = sync->driver->phase == NODE_RUNNING && !sync->fetch.is_active,
     };
     uint8_t out[256];
     size_t size = wire_encode(WIRE_offer_reply, &message, out, sizeof(out));

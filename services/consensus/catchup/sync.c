@@ -15,7 +15,7 @@
 
 static bool is_behind(struct syncer *sync)
 {
-    return (sync->tip_height > sync->driver->view.committed.height &&
+    return (sync->fetch.tip > sync->driver->view.committed.height &&
             epochs_unknown_rules(sync->epochs) == 0) ||
            commit_log_lacks_bodies(sync->log);
 }
@@ -67,7 +67,7 @@ static struct keeping keeping_of(const struct syncer *sync)
 static struct supply supply_of(const struct syncer *sync, uint64_t height, uint64_t now_ms)
 {
     const uint32_t n = sync->roster->members->n;
-    const uint64_t pruned = sources_pruned(&sync->sources, height);
+    const uint64_t pruned = sources_pruned(&sync->fetch.sources, height);
     struct supply supply = {.n_faulty = (n - 1) / 3,
                             .stalled_ms = now_ms > sync->moved_ms ? now_ms - sync->moved_ms : 0};
 
@@ -76,7 +76,7 @@ static struct supply supply_of(const struct syncer *sync, uint64_t height, uint6
             continue;
         if ((pruned >> i & 1) != 0)
             supply.n_pruned++;
-        else if ((sync->sources.heard >> i & 1) == 0)
+        else if ((sync->fetch.sources.heard >> i & 1) == 0)
             supply.n_unheard++;
         else
             supply.n_holders += sync->driver->view.peers[i].committed_height >= height;
@@ -90,12 +90,12 @@ static struct position position_of(struct syncer *sync, uint64_t now_ms)
 
     return (struct position){
         .now_ms = now_ms,
-        .started_ms = sync->started_ms,
+        .started_ms = sync->fetch.started_ms,
         .committed = sync->driver->view.committed.height,
         .wanted = wanted,
-        .tip = tip > sync->tip_height ? tip : sync->tip_height,
+        .tip = tip > sync->fetch.tip ? tip : sync->fetch.tip,
         .is_busy = commit_log_is_busy(sync->log),
-        .has_asked = sync->request_answered || sync->n_failures > 0,
+        .has_asked = sync->request_answered || sync->fetch.n_failures > 0,
         .keeping = keeping_of(sync),
         .supply = supply_of(sync, wanted, now_ms),
         .is_state_allowed = sync->is_state_allowed,
@@ -106,47 +106,49 @@ static struct position position_of(struct syncer *sync, uint64_t now_ms)
     };
 }
 
-static void ask(struct syncer *sync, uint32_t peer, uint64_t from_height, uint64_t n_blocks)
+/* The machine, with the present time. */
+static struct block_fetch *fetch_now(struct syncer *sync)
 {
-    const struct source_request asked = {
-        .from = from_height, .to = from_height + n_blocks - 1, .asked_ms = clock_mono_ms()};
-    const uint64_t request = sources_ask(&sync->sources, peer, &asked);
-    const struct wire_range_request range = {request, from_height, n_blocks};
-    const struct wire_outline_request outline = {request, from_height, n_blocks};
+    sync->fetch.now_ms = clock_mono_ms();
+    return &sync->fetch;
+}
+
+static void ask(struct syncer *sync, struct range_slot *slot, uint32_t peer)
+{
+    const struct wire_range_request range = block_fetch_ask(fetch_now(sync), slot, peer);
+    const struct wire_outline_request outline = {range.request, range.from_height,
+                                                 range.max_blocks};
 
     (void)bus_send(sync->peers->bus, peer,
-                   sync->is_outline ? peers_encode(sync->peers, WIRE_outline_request, &outline)
-                                    : peers_encode(sync->peers, WIRE_range_request, &range));
+                   sync->fetch.is_outline
+                       ? peers_encode(sync->peers, WIRE_outline_request, &outline)
+                       : peers_encode(sync->peers, WIRE_range_request, &range));
 }
 
 void sync_enter_epoch(struct syncer *sync)
 {
-    const struct sources_config config = {planner_serial_limits, &sync->strikes, sync->roster->self,
-                                          sync->roster->members->n};
+    const struct block_fetch_config config = {BLOCK_FETCH_LAST_RESORT, &sync->strikes,
+                                              sync->roster->self, sync->roster->members->n};
 
     sync->strikes = (struct strikes){.peers = {{0}}};
-    sources_init(&sync->sources, &config);
+    block_fetch_init(&sync->fetch, &config);
     state_intake_enter_epoch(sync->intake);
 }
 
 void sync_begin(struct syncer *sync, uint32_t peer)
 {
-    if (sync->is_active || epochs_unknown_rules(sync->epochs) != 0)
+    if (sync->fetch.is_active || epochs_unknown_rules(sync->epochs) != 0)
         return;
-    sync->is_active = true;
-    sync->is_outline = false;
+    block_fetch_begin(fetch_now(sync), sync->driver->view.committed.height);
     sync->request_answered = false;
-    sync->n_failures = 0;
-    sync->started_ms = clock_mono_ms();
-    sync->started_height = sync->driver->view.committed.height;
     if (peer >= sync->roster->members->n || peer == sync->roster->self)
         peer = furthest_peer(sync);
     if (sync->moved_ms == 0) {
-        sync->moved_ms = sync->started_ms;
+        sync->moved_ms = sync->fetch.started_ms;
         sync->began_empty = count_stored_blocks(sync) == 0;
     }
-    sync->sources.next = peer;
-    sync->tip_height = sync->driver->view.peers[peer].committed_height;
+    sync->fetch.sources.next = peer;
+    sync->fetch.tip = sync->driver->view.peers[peer].committed_height;
 }
 
 /* Bodies that peers have dropped since can only come as part of the committed block. */
@@ -160,42 +162,33 @@ void sync_fetch_bodies(struct syncer *sync, uint64_t now_ms)
         sync_begin(sync, VALIDATOR_NONE);
 }
 
-/* While blocks are pruned a run does not end, so its failures must not follow each other at once.
- */
-static void fail(struct syncer *sync, uint32_t peer)
-{
-    if (peer != SOURCE_NONE && sync->n_failures > 2 * sync->roster->members->n)
-        sources_pause(&sync->sources, peer, clock_mono_ms());
-    sources_drop(&sync->sources);
-    sync->is_outline = false;
-    sync->n_failures++;
-}
-
 static void end(struct syncer *sync, uint64_t now_ms)
 {
-    uint64_t n = sync->driver->view.committed.height - sync->started_height;
+    uint64_t n = sync->driver->view.committed.height - sync->fetch.started_height;
 
-    sync->is_active = false;
+    block_fetch_end(&sync->fetch);
     if (n > CHAIN_WINDOW)
         LOG_INFO("caught_up", F_U64("height", sync->driver->view.committed.height),
-                 F_U64("blocks", n), F_U64("took_ms", now_ms - sync->started_ms));
+                 F_U64("blocks", n), F_U64("took_ms", now_ms - sync->fetch.started_ms));
 }
 
 /* If all have pruned, nobody is to blame, and the planner decides. */
 static void ask_next(struct syncer *sync, const struct position *position)
 {
-    uint32_t peer = sources_choose(&sync->sources, position->wanted, position->now_ms);
+    uint32_t peer;
 
-    if (peer != SOURCE_NONE)
-        ask(sync, peer, position->wanted, planner_n_blocks(position));
+    (void)block_fetch_want(&sync->fetch, position->wanted, planner_n_blocks(position));
+    struct range_slot *slot = block_fetch_choose(&sync->fetch, &peer);
+    if (slot != NULL)
+        ask(sync, slot, peer);
     else if (position->supply.n_pruned == 0)
-        fail(sync, SOURCE_NONE);
+        block_fetch_fail(&sync->fetch, SOURCE_NONE);
 }
 
 /* A peer's answer has shown that nothing is missing, and no honest peer claims more. */
 static bool is_level(struct syncer *sync, const struct position *position)
 {
-    return sync->n_failures == 0 && sync->request_answered && !is_behind(sync) &&
+    return sync->fetch.n_failures == 0 && sync->request_answered && !is_behind(sync) &&
            (planner_need(position) == NEED_NO_STATE ||
             peers_tip_height(sync->peers) <= position->committed);
 }
@@ -209,12 +202,9 @@ static void forget_absence(struct syncer *sync)
 
 static void watch_progress(struct syncer *sync, uint64_t now_ms)
 {
-    struct source_request overdue;
-    uint32_t peer;
-
-    sources_hear(&sync->sources, peers_heard_set(sync->peers));
-    if (sources_due(&sync->sources, now_ms, &peer, &overdue) != SOURCE_NOT_DUE)
-        fail(sync, peer);
+    sync->fetch.now_ms = now_ms;
+    sources_hear(&sync->fetch.sources, peers_heard_set(sync->peers));
+    (void)block_fetch_expire(&sync->fetch); /* the last resort strikes nobody */
     if (sync->moved_height != wanted_height(sync)) {
         sync->moved_height = wanted_height(sync);
         sync->moved_ms = now_ms;
@@ -223,21 +213,21 @@ static void watch_progress(struct syncer *sync, uint64_t now_ms)
 
 void sync_turn(struct syncer *sync, uint64_t now_ms)
 {
-    if (!sync->is_active && sync->moved_ms != 0 && sync->driver->view.is_caught_up)
+    if (!sync->fetch.is_active && sync->moved_ms != 0 && sync->driver->view.is_caught_up)
         forget_absence(sync);
-    if (!sync->is_active)
+    if (!sync->fetch.is_active)
         return;
     watch_progress(sync, now_ms);
     const struct position position = position_of(sync, now_ms);
     const enum state_need need = planner_need(&position);
     const enum way way = planner_way(&position);
     state_intake_want(sync->intake, need, planner_state_height(&position));
-    if (sources_n_open(&sync->sources) > 0 || way == WAY_PAUSE || way == WAY_STATE)
+    if (sources_n_open(&sync->fetch.sources) > 0 || way == WAY_PAUSE || way == WAY_STATE)
         return;
     if (is_level(sync, &position)) {
         forget_absence(sync);
         end(sync, now_ms);
-    } else if (sync->n_failures > 2 * sync->roster->members->n && need == NEED_NO_STATE) {
+    } else if (block_fetch_is_stuck(&sync->fetch) && need == NEED_NO_STATE) {
         end(sync, now_ms); /* the core begins another run if it still lacks blocks */
     } else if (way == WAY_BLOCKS) {
         ask_next(sync, &position);
@@ -246,7 +236,7 @@ void sync_turn(struct syncer *sync, uint64_t now_ms)
 
 uint64_t sync_deadline(const struct syncer *sync)
 {
-    return sync->is_active ? sources_deadline_ms(&sync->sources) : CLOCK_NEVER;
+    return sync->fetch.is_active ? sources_deadline_ms(&sync->fetch.sources) : CLOCK_NEVER;
 }
 
 /* ---- what comes back ---- */
@@ -414,59 +404,44 @@ static void ask_ahead(struct syncer *sync, uint32_t from, const struct wire_rang
     uint64_t next = planner_next_height(&position, range, asked_ms);
 
     if (next != 0)
-        ask(sync, from, next, RANGE_ASKED);
-}
-
-/* The block with the proof of what the peer sent does not fit into the frame. */
-static void want_outline(struct syncer *sync, uint32_t from)
-{
-    sync->is_outline = true;
-    sync->sources.next = from;
+        ask(sync, block_fetch_want(&sync->fetch, next, RANGE_ASKED), from);
 }
 
 void sync_on_range(struct syncer *sync, uint32_t from, const struct wire_range *range)
 {
-    uint64_t before = sync->driver->view.committed.height;
-    uint64_t wanted = wanted_height(sync);
-    bool is_outline = sync->is_outline, wants_blocks = !is_outline && wanted > before;
-    struct wire_range taken = *range;
-    struct source_request asked;
+    struct block_fetch *fetch = fetch_now(sync);
+    struct range_slot *slot = block_fetch_take(fetch, from, range);
 
-    if (!sources_answered(&sync->sources, from, range->request, clock_mono_ms(), &asked))
+    if (slot == NULL)
         return;
+    const uint64_t before = sync->driver->view.committed.height, wanted = wanted_height(sync);
+    const bool wants_blocks = !slot->is_outline && wanted > before;
+    struct wire_range taken = *range;
     sync->request_answered = true;
-    sync->is_outline = false;
-    if (asked.to <= before)
+    if (slot->to <= before)
         taken.proof.size = 0; /* the log may have no room for blocks that were not asked for */
     if (wants_blocks && range->proof.size > 0)
-        ask_ahead(sync, from, range, asked.asked_ms);
-    if (!sync_take(sync, from, &taken, is_outline)) {
-        fail(sync, from);
+        ask_ahead(sync, from, range, slot->asked_ms);
+    if (!sync_take(sync, from, &taken, slot->is_outline)) {
+        block_fetch_refuse(fetch, slot, STRIKE_BAD_BLOCKS);
         return;
     }
     bool is_progress = sync->driver->view.committed.height > before || wanted_height(sync) > wanted;
     if (is_progress)
-        sources_note_floor(&sync->sources, from, 0, clock_mono_ms());
-    if (range->tip_height > sync->tip_height || is_progress)
-        sync->tip_height = range->tip_height;
+        sources_note_floor(&fetch->sources, from, 0, clock_mono_ms());
+    if (range->tip_height > fetch->tip || is_progress)
+        fetch->tip = range->tip_height;
     if (is_progress || !is_behind(sync))
-        sync->n_failures = 0;
+        block_fetch_settle(fetch, slot, RANGE_USED);
     else if (wants_blocks && range->blocks.n > 0 && range->proof.size == 0)
-        want_outline(sync, from);
+        block_fetch_settle(fetch, slot, RANGE_UNPROVEN);
     else
-        fail(sync, from); /* it has nothing for us: ask another */
+        block_fetch_settle(fetch, slot, RANGE_USELESS);
 }
 
 void sync_on_pruned(struct syncer *sync, uint32_t from, const struct wire_pruned *pruned)
 {
-    struct source_request asked;
-
-    if (!sources_take_back(&sync->sources, from, pruned->request, &asked))
-        return;
-    sync->is_outline = false;
-    sources_note_floor(&sync->sources, from, pruned->floor, clock_mono_ms());
-    if (pruned->floor < asked.from)
-        fail(sync, from);
+    block_fetch_pruned(fetch_now(sync), from, pruned);
 }
 
 enum apm_err query_from_state(struct syncer *sync, struct query_args *args, struct buf *ret_body)
@@ -475,7 +450,7 @@ enum apm_err query_from_state(struct syncer *sync, struct query_args *args, stru
 
     if (query_finds_it_loading(sync->driver, ret_body))
         return APM_ERR_NOT_CURRENT;
-    if (!sync->is_active && !planner_is_wide(height, peers_tip_height(sync->peers))) {
+    if (!sync->fetch.is_active && !planner_is_wide(height, peers_tip_height(sync->peers))) {
         admin_error_body(ret_body, "this node is not behind its peers, so no state can help it",
                          "apm2 consensus status");
         return APM_ERR_REJECTED;

@@ -1,15 +1,15 @@
 /*
  * sync - fetches committed ranges from peers (sync.c) while there are no offers (offer.h).
  *
- * common/pure/fetch decides what is asked, and of whom: one request at a time. A peer that gives
- * full ranges quickly reads the next while this one is checked. The blocks of a range are staged
- * while the core judges it, and borrow from the message. If the planner wants a state instead,
- * state_intake.h takes over.
+ * It drives common/pure/fetch/block_fetch.h as the node's last resort: one request at a time, for
+ * the range that the planner names. A peer that gives full ranges quickly reads the next while this
+ * one is checked. The blocks of a range are staged while the core judges it, and borrow from the
+ * message. If the planner wants a state instead, state_intake.h takes over.
  */
 #ifndef APM2_SYNC_H
 #define APM2_SYNC_H
 
-#include "common/pure/fetch/planner.h"
+#include "common/pure/fetch/block_fetch.h"
 #include "services/consensus/catchup/offer.h"
 #include "services/consensus/catchup/state_intake.h"
 #include "services/consensus/clients/clients.h"
@@ -36,15 +36,9 @@ struct syncer {
     const struct epochs *epochs;
     struct state_intake *intake;
 
-    bool is_active;
-    bool request_answered; /* one of this run was */
-    bool is_outline;       /* the peer is asked for blocks without their bundles (RESEND 3) */
-    struct sources sources;
+    struct block_fetch fetch;
     struct strikes strikes;
-    uint64_t tip_height; /* as the peer says: a hint, certificates decide */
-    uint32_t n_failures;
-    uint64_t started_ms;
-    uint64_t started_height;
+    bool request_answered; /* one of this run was */
 
     /* Since the node fell behind, which may be several runs ago. */
     uint64_t moved_ms;     /* when a block last arrived; 0: the node is not behind */

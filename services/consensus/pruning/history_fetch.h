@@ -3,6 +3,8 @@
  *
  * Only the loop may use the bus. So the thread leaves one request at a time here and waits, and the
  * loop sends it and brings the answers. Each wakes the other with a descriptor.
+ *
+ * common/pure/fetch/README.md explains why this does not use the machine that catches up on blocks.
  */
 #ifndef APM2_HISTORY_FETCH_H
 #define APM2_HISTORY_FETCH_H

@@ -47,7 +47,7 @@ void notes_forgotten(struct status *status, const struct hash *id)
     const struct pooled_block *block = block_pool_find(status->pool, id);
 
     /* A node that is behind also drops blocks that the others have committed. */
-    if (block == NULL || block->is_refused || status->sync->is_active)
+    if (block == NULL || block->is_refused || status->sync->fetch.is_active)
         return;
     if (block->is_late) {
         metric_add(status->env->metrics, METRIC_proposals_total, LABEL_rejected, 1);

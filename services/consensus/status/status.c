@@ -192,7 +192,7 @@ static void add_verbose(const struct status *status, const struct verdict *verdi
                         json_boolean(epochs_is_on_dead_branch(status->epochs)));
     json_object_set_new(body, "left_out", json_boolean(recovery_has_left_out(status->epochs)));
     json_object_set_new(body, "has_passphrase", json_boolean(passphrase_is_given()));
-    json_object_set_new(body, "catching_up", json_boolean(status->sync->is_active));
+    json_object_set_new(body, "catching_up", json_boolean(status->sync->fetch.is_active));
     json_object_set_new(body, "mempool_bytes", json_integer((json_int_t)size.bytes));
     json_object_set_new(body, "commit_backlog", json_integer(status->log->n));
     json_object_set_new(body, "waiting_clients",
