@@ -57,6 +57,25 @@ void check_report(const struct wire_report *report)
     }
 }
 
+static bool has_text(const struct log_field *fields, const char *key, const char *text)
+{
+    for (; fields->kind != LOG_END; fields++)
+        if (fields->kind == LOG_TEXT && strcmp(fields->key, key) == 0)
+            return span_eq(fields->bytes, log_text(text));
+    return false;
+}
+
+/* Faults can make an honest peer look silent, but not make its blocks the wrong ones. */
+void check_strike(const struct log_field *fields)
+{
+    if (!has_text(fields, "what", "blocks of a range"))
+        return;
+    for (const struct site *site = run.sites; site < run.sites + run.n_sites; site++)
+        if (!site->has_lied && has_text(fields, "peer", site->host->name))
+            violation("no false accusation", "%s is struck for its blocks, but it is honest",
+                      site->host->name);
+}
+
 /* ---- databases: each check returns what is wrong, or NULL ---- */
 
 static const char *check_blocks(const struct site *site, const struct tables *tables)

@@ -1,5 +1,6 @@
 #include <signal.h>
 
+#include "tests/whole/checkers/history.h"
 #include "tests/whole/database/server.h"
 #include "tests/whole/etcd/gateways.h"
 #include "tests/whole/faults/faults.h"
@@ -296,6 +297,23 @@ static void let_minutes_pass(void)
     kill_gateway(&(struct strike){.host = DRAW_FROM(gateways).host});
 }
 
+/* The other faults are too short for a gap of several ranges, which anti-entropy would fetch. They
+ * begin when this node comes back. */
+static void miss_many_blocks(void)
+{
+    struct site *site = site_draw();
+    const uint64_t began_us = true_us, height = history.height + draw(100, 600);
+
+    trace("FAULT long absence: %s, until block %" PRIu64, site->host->name, height);
+    trace_count("fault", "long absence");
+    cut_power(&(struct strike){site->host, site, NEVER});
+    while (history.height < height && true_us < began_us + 200 * SECOND) {
+        run.trouble_until_us += SECOND;
+        job_sleep(SECOND);
+    }
+    site->down_until_us = true_us;
+}
+
 /* ---- the mix ---- */
 
 static void pause_clients(const struct strike *strike)
@@ -413,6 +431,8 @@ void faults_run(void)
     for (uint32_t i = 0; i < run.n_sites; i++)
         if (run.sites[i].is_faulty && run.has_lasting_faults && !run.has_liars)
             (void)job_start(this_job->process, kill_for_good, &run.sites[i]);
+    if (run_has("long absence", 0))
+        miss_many_blocks();
     for (bool is_first = true; true_us < run.trouble_until_us; is_first = false) {
         if (run.has_liars && (one_in(2) || is_first))
             liars_draw();

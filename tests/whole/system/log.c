@@ -3,6 +3,7 @@
 
 #include "common/platform/os/buf.h"
 #include "common/platform/os/log.h"
+#include "tests/whole/checkers/nodes.h"
 #include "tests/whole/run/run.h"
 #include "tests/whole/system/wrap.h"
 
@@ -42,6 +43,8 @@ WRAP(void, log_write, enum log_level level, const char *event, const struct log_
     trace_count("log", event);
     if (strcmp(event, "observing") == 0)
         site_of(this_host())->is_observing = true;
+    if (strcmp(event, "peer_struck") == 0)
+        check_strike(fields);
     if (trace_level == TRACE_NOTHING)
         return;
     buf_init(&line, 4 * KIB);
