@@ -23,28 +23,18 @@ static struct kept_range *kept_for(struct block_fetcher *fetcher, const struct r
 
 /* ---- what goes out ---- */
 
-/* Requests that did not leave. They wait until all others have been sent. */
-struct unsent {
-    uint32_t n;
-    struct {
-        uint32_t peer;
-        uint64_t request;
-    } list[BLOCK_FETCH_SLOTS];
-};
-
-static void send_requests(struct block_fetcher *fetcher, struct unsent *unsent)
+static void ask_peers(struct block_fetcher *fetcher)
 {
     struct block_fetch *fetch = &fetcher->run.fetch;
     struct range_slot *slot;
     uint32_t peer;
 
+    while ((peer = block_fetch_expire(fetch)) != SOURCE_NONE)
+        data_peers_report_strike(fetcher->peers, peer, STRIKE_WITHHELD, "range of blocks");
     while ((slot = block_fetch_choose(fetch, &peer)) != NULL) {
         const struct wire_range_request request = block_fetch_ask(fetch, slot, peer);
-        if (data_peers_send(fetcher->peers, peer, WIRE_range_request, &request))
-            continue;
-        MUST(unsent->n < BLOCK_FETCH_SLOTS); /* each slot is asked for once at a time */
-        unsent->list[unsent->n].peer = peer;
-        unsent->list[unsent->n++].request = request.request;
+        if (!data_peers_send(fetcher->peers, peer, WIRE_range_request, &request))
+            block_fetch_unsent(fetch, peer, request.request);
     }
 }
 
@@ -70,22 +60,11 @@ static bool ask_consensus(struct block_fetcher *fetcher)
 void block_fetcher_turn(struct block_fetcher *fetcher)
 {
     struct catch_up *run = run_now(fetcher);
-    struct unsent unsent = {.n = 0};
-    uint32_t peer;
 
-    if (run->fetch.is_active) {
-        while ((peer = block_fetch_expire(&run->fetch)) != SOURCE_NONE)
-            data_peers_report_strike(fetcher->peers, peer, STRIKE_WITHHELD, "range of blocks");
-        send_requests(fetcher, &unsent);
-    }
+    if (run->fetch.is_active)
+        ask_peers(fetcher);
     if (catch_up_ask(run) && !ask_consensus(fetcher))
         catch_up_unasked(run_now(fetcher));
-    while (unsent.n > 0) {
-        unsent.n--;
-        block_fetch_unsent(&run_now(fetcher)->fetch, unsent.list[unsent.n].peer,
-                           unsent.list[unsent.n].request);
-        send_requests(fetcher, &unsent);
-    }
 }
 
 /* ---- what comes in ---- */
