@@ -115,6 +115,43 @@ START_TEST(the_rest_of_a_short_range_is_asked_of_another_peer)
 }
 END_TEST
 
+static const struct short_row {
+    uint64_t tip;
+    uint32_t n_blocks;
+    size_t size;
+    bool is_paused;
+} short_rows[] = {
+    {TIP, RANGE_ASKED, 0, false},
+    {TIP, RANGE_ASKED - 1, RANGE_ANSWER_READ_MAX / 2 - 1, true},
+    {TIP, 1, RANGE_ANSWER_READ_MAX / 2, false},
+    {100, 100, 0, false},
+    {100, 99, 0, true},
+    {100, 0, RANGE_ANSWER_READ_MAX, true},
+};
+
+START_TEST(a_peer_may_stop_at_the_tip_or_at_a_full_frame)
+{
+    const struct short_row *row = &short_rows[_i];
+
+    begin(BLOCK_FETCH_PARALLEL);
+    block_fetch_slide(&fetch, 0, row->tip);
+    const struct wire_range range = {.request = ask().request.request,
+                                     .blocks = {.n = row->n_blocks, .raw.size = row->size}};
+    ck_assert_ptr_nonnull(block_fetch_take(&fetch, 1, &range));
+    ck_assert(is_paused(1) == row->is_paused);
+}
+END_TEST
+
+START_TEST(nothing_is_asked_that_is_committed_or_beyond_the_tip)
+{
+    begin(BLOCK_FETCH_PARALLEL);
+    block_fetch_slide(&fetch, 0, RANGE_ASKED);
+    block_fetch_slide(&fetch, 1, RANGE_ASKED);
+    assert_asks(ask(), 1, 2, RANGE_ASKED - 1);
+    ck_assert_uint_eq(ask().peer, SOURCE_NONE);
+}
+END_TEST
+
 START_TEST(a_late_range_is_asked_again_and_the_first_answer_counts)
 {
     begin(BLOCK_FETCH_PARALLEL);
@@ -323,6 +360,9 @@ UNIT_MAIN("block_fetch", NULL, NULL, {
     tcase_add_test(tc, a_full_window_moves_only_when_blocks_are_committed);
     tcase_add_test(tc, ranges_are_delivered_in_order);
     tcase_add_test(tc, the_rest_of_a_short_range_is_asked_of_another_peer);
+    tcase_add_loop_test(tc, a_peer_may_stop_at_the_tip_or_at_a_full_frame, 0,
+                        N_ELEMENTS(short_rows));
+    tcase_add_test(tc, nothing_is_asked_that_is_committed_or_beyond_the_tip);
     tcase_add_test(tc, a_late_range_is_asked_again_and_the_first_answer_counts);
     tcase_add_loop_test(tc, only_the_asked_peer_can_answer_and_only_during_the_run, 0, 2);
     tcase_add_loop_test(tc, a_peer_that_has_pruned_is_passed_over_without_blame, 0, 2);
