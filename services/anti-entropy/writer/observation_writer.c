@@ -513,6 +513,7 @@ void observation_writer_turn(struct observation_writer *writer)
             unreserve(writer, put);
             refuse(writer, &put->asker, APM_ERR_TOO_LARGE, "this node has too many namespaces");
             free(put);
+            /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): dequeue has taken it off this list. */
             put = put_of(writer->queue.first);
         } else if (feed != NULL && feed->moving == NULL) {
             start_batch(writer, feed);

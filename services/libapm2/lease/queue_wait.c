@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
 
 /* A node that restarts forgets the query, so a grant must last longer than this and a silence. */
 #define PARKED_MS 3000u
@@ -43,8 +44,11 @@ static struct queue_wait *wait_of(struct fanout *fanout)
 
 static void reset(struct fanout *fanout, uint64_t now_ms)
 {
+    struct queue_wait *wait = wait_of(fanout);
+
     (void)now_ms;
-    memset(wait_of(fanout)->reports, 0, sizeof(wait_of(fanout)->reports));
+    MUST(wait != NULL);
+    memset(wait->reports, 0, sizeof(wait->reports));
 }
 
 static struct fanout_query query(struct fanout *fanout, uint32_t seat)
