@@ -230,9 +230,14 @@ static bool allows(int fd, struct span bytes)
     if (fd >= DESCRIPTORS_MAX || fstat(fd, &status) != 0)
         return false;
     struct stream *stream = &streams[fd];
-    if (stream->inode != status.st_ino)
-        *stream = (struct stream){.inode = status.st_ino,
-                                  .is_local = probed_hooks == NULL && is_local(fd)};
+    if (stream->inode != status.st_ino) {
+        /* Assigning the whole struct would not write its atomic member atomically. */
+        stream->inode = status.st_ino;
+        stream->is_local = probed_hooks == NULL && is_local(fd);
+        stream->filter = (struct zmtp_filter){0};
+        stream->frame_began_ms = 0;
+        stream->receiving_until_ms = 0;
+    }
     note_call(HOOK_RECV);
     if (stream->is_local)
         return true;
