@@ -49,8 +49,9 @@ static const char *step_of(const struct pruner *pruner)
     static const char *const steps[] = {PRUNE_STEPS(STEP_TEXT)};
 #undef STEP_TEXT
 
+    /* gcc 12 reads an atomic subscript with a plain load unless it is told otherwise. */
     if (pruner->job != NULL)
-        return steps[pruner->job->progress.step];
+        return steps[atomic_load(&pruner->job->progress.step)];
     return pruner->stage == PASS_COPYING ? "copying the state" : "waiting";
 }
 
