@@ -63,7 +63,7 @@ must put n1 once:result audit 1
 everywhere audit 1
 exchange stop n2
 echo -3600000 >clock
-WRONG_CLOCK=$WORK/clock LD_PRELOAD=$built/tests/e2e/libwrong_clock.so \
+WRONG_CLOCK=$WORK/clock LD_PRELOAD=$built/tests/e2e/libwrong_clock.so${LD_PRELOAD:+:$LD_PRELOAD} \
     "$built/services/anti-entropy/apm2-anti-entropy" --config "$DIR/n2/apm2.yaml" >n2.log 2>&1 &
 wrong=$!
 at_exit kill "$wrong"
