@@ -3,16 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-static uint64_t u64(const json_t *object, const char *name)
-{
-    json_int_t value = json_integer_value(json_object_get(object, name));
-    return value > 0 ? (uint64_t)value : 0;
-}
-
-static bool flag(const json_t *object, const char *name)
-{
-    return json_is_true(json_object_get(object, name));
-}
+#include "common/platform/json/json_field.h"
 
 /* Cut to the capacity, at the end of a character. */
 static void put(char *text, size_t capacity, const char *from)
@@ -41,7 +32,7 @@ static void read_detail(struct service_view *view, const json_t *checks)
     view->detail[0] = 0;
     for (size_t i = 0; i < json_array_size(checks); i++) {
         const json_t *check = json_array_get(checks, i);
-        if (flag(check, "ok"))
+        if (json_flag(check, "ok"))
             continue;
         char name[32], detail[160];
         COPY(name, check, "name");
@@ -55,10 +46,10 @@ void snapshot_read_service(struct service_view *view, const json_t *body)
 {
     view->is_up = true;
     view->was_up = true;
-    view->is_ready = flag(body, "ready");
-    view->is_draining = flag(body, "draining");
-    view->pid = u64(body, "pid");
-    view->uptime_ms = u64(body, "uptime_ms");
+    view->is_ready = json_flag(body, "ready");
+    view->is_draining = json_flag(body, "draining");
+    view->pid = json_u64(body, "pid");
+    view->uptime_ms = json_u64(body, "uptime_ms");
     COPY(view->version, body, "version");
     read_detail(view, json_object_get(body, "checks"));
 }
@@ -96,7 +87,7 @@ static void read_peer(struct validator_view *validator, const json_t *peer)
     const json_t *rtt = json_object_get(peer, "rtt_ms");
 
     validator->is_measured = json_is_integer(rtt);
-    validator->rtt_ms = u64(peer, "rtt_ms");
+    validator->rtt_ms = json_u64(peer, "rtt_ms");
     validator->is_clock_known = json_is_integer(json_object_get(peer, "clock_offset_ms"));
     validator->clock_offset_ms = json_integer_value(json_object_get(peer, "clock_offset_ms"));
 }
@@ -108,14 +99,14 @@ void snapshot_read_status(struct consensus_view *view, const json_t *body)
     view->is_known = true;
     COPY(view->leader, body, "leader_id");
     COPY(view->last_hash, body, "last_committed_hash");
-    view->epoch = u64(body, "epoch");
-    view->term = u64(body, "term");
-    view->height = u64(body, "height");
-    view->executed_height = u64(body, "executed_height");
-    view->pending = u64(body, "pending");
-    view->n_active = (uint32_t)u64(body, "active_validators");
-    view->quorum = (uint32_t)u64(body, "quorum_threshold");
-    view->is_leader = flag(body, "is_leader");
+    view->epoch = json_u64(body, "epoch");
+    view->term = json_u64(body, "term");
+    view->height = json_u64(body, "height");
+    view->executed_height = json_u64(body, "executed_height");
+    view->pending = json_u64(body, "pending");
+    view->n_active = (uint32_t)json_u64(body, "active_validators");
+    view->quorum = (uint32_t)json_u64(body, "quorum_threshold");
+    view->is_leader = json_flag(body, "is_leader");
     read_verdict(&view->verdict, body);
     for (size_t i = 0; i < json_array_size(peers); i++) {
         const json_t *peer = json_array_get(peers, i);
@@ -135,12 +126,12 @@ static void read_validator(struct validator_view *validator, const json_t *body)
     /* What the other answers said of it stays. */
     if (strcmp(fresh.id, validator->id) == 0)
         fresh = *validator;
-    fresh.is_self = flag(body, "self");
+    fresh.is_self = json_flag(body, "self");
     fresh.is_leader = role != NULL && strcmp(role, "leader") == 0;
-    fresh.is_active = flag(body, "active");
-    fresh.last_seen_ms = u64(body, "last_seen_ms");
-    fresh.height = u64(body, "height");
-    fresh.n_missed = u64(body, "missed_votes");
+    fresh.is_active = json_flag(body, "active");
+    fresh.last_seen_ms = json_u64(body, "last_seen_ms");
+    fresh.height = json_u64(body, "height");
+    fresh.n_missed = json_u64(body, "missed_votes");
     *validator = fresh;
 }
 
@@ -174,7 +165,7 @@ void snapshot_read_votes(struct consensus_view *view, const json_t *body)
     size_t n = json_array_size(terms);
 
     view->n_heights = (uint32_t)(n < STRIP_HEIGHTS_MAX ? n : STRIP_HEIGHTS_MAX);
-    view->first_height = u64(body, "first_height");
+    view->first_height = json_u64(body, "first_height");
     for (uint32_t i = 0; i < view->n_heights; i++) {
         json_int_t author = json_integer_value(json_array_get(authors, i));
         json_int_t term = json_integer_value(json_array_get(terms, i));
@@ -196,7 +187,7 @@ void snapshot_read_why(struct consensus_view *view, const json_t *body)
 {
     COPY(view->waiting_for, body, "waiting_for");
     COPY(view->why, body, "summary");
-    view->waits_since_ms = u64(body, "since_ms");
+    view->waits_since_ms = json_u64(body, "since_ms");
 }
 
 void snapshot_read_evidence(struct evidence_view *view, const json_t *body)
@@ -207,7 +198,7 @@ void snapshot_read_evidence(struct evidence_view *view, const json_t *body)
     for (size_t i = 0; i < json_array_size(list) && view->n_items < EVIDENCE_SHOWN_MAX; i++) {
         const json_t *entry = json_array_get(list, i);
         struct evidence_item *item = &view->items[view->n_items];
-        if (flag(entry, "acknowledged"))
+        if (json_flag(entry, "acknowledged"))
             continue;
         COPY(item->id, entry, "id");
         COPY(item->fault_type, entry, "fault_type");

@@ -139,7 +139,7 @@ struct table_rows tables_scan_prefixes(struct tables *tables, enum layer layer,
     for (uint32_t k = 0; k < n; k++) {
         for (uint32_t i = place_of(tables, prefixes[k].from);
              i < tables->n && rows.n < PAGE_ROWS &&
-             entry_key_begins(entry_key_span(&tables->entries[i]->key), prefixes[k].prefix);
+             span_begins_with(entry_key_span(&tables->entries[i]->key), prefixes[k].prefix);
              i++) {
             if (!read_row(tables->entries[i], layer, &row))
                 continue;

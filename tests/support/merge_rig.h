@@ -32,7 +32,7 @@ static inline enum entry_search map_search(void *context, struct span prefix, ui
     (void)context;
     if (rng_chance(&slicing, 100))
         return SEARCH_UNFINISHED;
-    for (uint32_t at = map_place(prefix); at < map.n && entry_key_begins(map.rows[at]->key, prefix);
+    for (uint32_t at = map_place(prefix); at < map.n && span_begins_with(map.rows[at]->key, prefix);
          at++) {
         const struct map_row *row = map.rows[at];
         size_t sizes[3];

@@ -13,11 +13,6 @@
 #include "common/pure/base/must.h"
 #include "common/pure/governance/notice.h"
 
-static void set_new(json_t *object, const char *name, json_t *value)
-{
-    MUST(json_object_set_new(object, name, value) == 0);
-}
-
 static void append_new(json_t *array, json_t *value)
 {
     MUST(json_array_append_new(array, value) == 0);
@@ -106,7 +101,7 @@ static json_t *electors_json(const struct electors *electors)
     json_t *json = json_pack("{s:o, s:I, s:o}", "t0", t0, "t0_threshold",
                              (json_int_t)electors->t0.threshold, "validators", validators);
     if (electors->block_time_ms != 0)
-        set_new(json, "block_time_ms", json_integer((json_int_t)electors->block_time_ms));
+        json_set(json, "block_time_ms", json_integer((json_int_t)electors->block_time_ms));
     return json;
 }
 
@@ -184,14 +179,14 @@ json_t *proposal_to_json(const struct proposal *proposal)
                    json_pack("{s:o, s:o}", "key", json_of_hex(approval->key.b, sizeof(struct key)),
                              "signature", json_of_hex(approval->signature.b, sizeof(struct sig))));
     }
-    set_new(json, "version", json_integer(PROPOSAL_VERSION));
-    set_new(json, "id", json_of_hex(proposal->content.b, sizeof(struct hash)));
-    set_new(json, "chain_id", json_of_hex(proposal->chain.b, sizeof(struct hash)));
-    set_new(json, "event", event_json(proposal));
+    json_set(json, "version", json_integer(PROPOSAL_VERSION));
+    json_set(json, "id", json_of_hex(proposal->content.b, sizeof(struct hash)));
+    json_set(json, "chain_id", json_of_hex(proposal->chain.b, sizeof(struct hash)));
+    json_set(json, "event", event_json(proposal));
     if (proposal->acts.n > 0)
-        set_new(json, "acts", acts_to_json(&proposal->acts));
-    set_new(json, "electors", electors_json(&proposal->electors));
-    set_new(json, "approvals", approvals);
+        json_set(json, "acts", acts_to_json(&proposal->acts));
+    json_set(json, "electors", electors_json(&proposal->electors));
+    json_set(json, "approvals", approvals);
     return json;
 }
 
@@ -268,7 +263,7 @@ json_t *proposal_payload(const struct proposal *proposal)
     json_decref(event);
     hex_encode(bytes.data, bytes.size, hex);
     if (bytes.size > 0)
-        set_new(payload, "approvals", json_string(hex));
+        json_set(payload, "approvals", json_string(hex));
     return payload;
 }
 

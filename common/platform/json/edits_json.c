@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 
@@ -72,20 +73,10 @@ const char *edits_json_read(const json_t *list, uint64_t n_max, struct writer *w
     return flaw;
 }
 
-static json_t *hex_of(struct span bytes)
-{
-    char *text = mem_new(2 * bytes.size + 1, 1);
-
-    hex_encode(bytes.data, bytes.size, text);
-    json_t *json = json_stringn_nocheck(text, 2 * bytes.size);
-    free(text);
-    return json;
-}
-
 static json_t *read_value(struct reader *reader)
 {
     if (reader_peek(reader) == READER_BIN)
-        return hex_of(reader_bin(reader, SIZE_MAX));
+        return json_of_span_hex(reader_bin(reader, SIZE_MAX));
     if (reader_peek(reader) == READER_UINT)
         return json_integer((json_int_t)reader_u64(reader));
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/platform/json/edits_json.h"
+#include "common/platform/json/json_field.h"
 #include "common/platform/json/json_input.h"
 #include "common/pure/base/ssh_key.h"
 #include "common/platform/os/mem.h"
@@ -42,11 +43,6 @@ static enum apm_err refuse(const struct event_field *field, const char *flaw,
         return explain(ret_detail, APM_ERR_BAD_INPUT, "payload.%s: %s", field->name, flaw);
     }
     MUST_NOT_REACH("a field kind");
-}
-
-static struct span string_span(const json_t *string)
-{
-    return span_of(json_string_value(string), json_string_length(string));
 }
 
 static bool read_hex(const json_t *value, size_t size, void *out)
@@ -96,7 +92,7 @@ static bool read_list(const json_t *value, struct event_list *out)
         const json_t *item = json_array_get(value, out->n);
         if (!json_is_string(item))
             return false;
-        out->items[out->n] = string_span(item);
+        out->items[out->n] = json_span(item);
     }
     return true;
 }
@@ -104,7 +100,7 @@ static bool read_list(const json_t *value, struct event_list *out)
 static bool read_scalar(enum event_kind kind, const json_t *value, void *out)
 {
     if (kind == EVENT_KIND_str && json_is_string(value))
-        *(struct span *)out = string_span(value);
+        *(struct span *)out = json_span(value);
     else if (kind == EVENT_KIND_u64 && json_is_integer(value) && json_integer_value(value) >= 0)
         *(uint64_t *)out = (uint64_t)json_integer_value(value);
     else if (kind == EVENT_KIND_key && json_is_string(value))
@@ -215,10 +211,10 @@ static enum apm_err read_type(const json_t *line, enum event_type *ret_type,
     if (!json_is_string(value))
         return explain(ret_detail, APM_ERR_BAD_INPUT, "type: must be the name of an event type");
 
-    enum event_type type = event_type_of(string_span(value));
+    enum event_type type = event_type_of(json_span(value));
     if (type == EVENT_NONE || event_info(type)->status == EVENT_DERIVED ||
         event_info(type)->fields == NULL)
-        return refuse_type(string_span(value), type, ret_detail);
+        return refuse_type(json_span(value), type, ret_detail);
     *ret_type = type;
     return APM_OK;
 }
@@ -231,7 +227,7 @@ static enum apm_err read_space(const json_t *line, char *out, struct error_detai
     if (value != NULL && !json_is_string(value))
         space.size = 0;
     else if (value != NULL)
-        space = string_span(value);
+        space = json_span(value);
     if (space.size == 0 || space.size > ID_BYTES_MAX)
         return explain(ret_detail, APM_ERR_BAD_INPUT, "namespace: must be a string of 1..%u bytes",
                        ID_BYTES_MAX);

@@ -1,5 +1,8 @@
 #include "common/platform/json/json_field.h"
 
+#include <stdlib.h>
+
+#include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
@@ -59,6 +62,32 @@ json_t *json_of_hex(const void *bytes, size_t size)
     json_t *value = json_stringn(text, 2 * size);
     MUST(value != NULL);
     return value;
+}
+
+json_t *json_of_span_hex(struct span bytes)
+{
+    char *text = mem_new(2 * bytes.size + 1, 1);
+
+    hex_encode(bytes.data, bytes.size, text);
+    json_t *value = json_stringn_nocheck(text, 2 * bytes.size);
+    MUST(value != NULL);
+    free(text);
+    return value;
+}
+
+void json_set(json_t *object, const char *name, json_t *value)
+{
+    MUST(json_object_set_new(object, name, value) == 0);
+}
+
+void json_set_u64(json_t *object, const char *name, uint64_t value)
+{
+    (void)json_object_set_new(object, name, json_integer((json_int_t)value));
+}
+
+struct span json_span(const json_t *value)
+{
+    return span_of(json_string_value(value), json_string_length(value));
 }
 
 uint64_t json_u64(const json_t *object, const char *name)

@@ -26,7 +26,15 @@ uint64_t json_u64(const json_t *object, const char *name);
 const char *json_text(const json_t *object, const char *name);
 bool json_flag(const json_t *object, const char *name);
 
-/* A new string of lower-case hex, at most 64 bytes of input. */
+/* The bytes of a string, which may include zeros. It is empty for any other value. */
+struct span json_span(const json_t *value);
+
+/* A new string of lower-case hex. The first takes at most 64 bytes, and the second any number. */
 json_t *json_of_hex(const void *bytes, size_t size);
+json_t *json_of_span_hex(struct span bytes);
+
+/* Sets a member, and takes over the value. Neither the object nor the value is NULL (MUST). */
+void json_set(json_t *object, const char *name, json_t *value);
+void json_set_u64(json_t *object, const char *name, uint64_t value);
 
 #endif

@@ -39,11 +39,6 @@ static void write_real(double real, struct writer *writer)
     writer_raw(writer, span_of(bytes, sizeof(bytes)));
 }
 
-static struct span text_span(const char *text)
-{
-    return span_of(text, strlen(text));
-}
-
 static enum apm_err write_object(const json_t *value, unsigned depth, struct writer *writer)
 {
     enum apm_err err = APM_OK;
@@ -53,7 +48,7 @@ static enum apm_err write_object(const json_t *value, unsigned depth, struct wri
     writer_map(writer, (uint32_t)json_object_size(value));
     json_object_foreach((json_t *)(uintptr_t)value, key, item)
     {
-        writer_str(writer, text_span(key));
+        writer_str(writer, span_of_text(key));
         if (err == APM_OK)
             err = write_value(item, depth - 1, writer);
     }

@@ -83,19 +83,14 @@ bool card_address_eq(const char *a, const char *b)
     return size == size_without_last_dot(b) && strncasecmp(a, b, size) == 0;
 }
 
-static void set_new(json_t *object, const char *key, json_t *value)
-{
-    MUST(json_object_set_new(object, key, value) == 0);
-}
-
 static json_t *services_to_json(const struct card *card)
 {
     json_t *all = json_object();
     for (unsigned i = 0; i < CARD_SERVICES_N; i++) {
         json_t *one = json_object();
-        set_new(one, "curve", json_of_hex(card->services[i].curve.b, 32));
-        set_new(one, "port", json_integer(card->services[i].port));
-        set_new(all, services[i].name, one);
+        json_set(one, "curve", json_of_hex(card->services[i].curve.b, 32));
+        json_set(one, "port", json_integer(card->services[i].port));
+        json_set(all, services[i].name, one);
     }
     return all;
 }
@@ -103,17 +98,17 @@ static json_t *services_to_json(const struct card *card)
 json_t *card_to_json(const struct card *card)
 {
     json_t *json = json_object();
-    set_new(json, "version", json_integer(CARD_VERSION));
-    set_new(json, "id", json_string(card->id));
-    set_new(json, "address", json_string(card->address));
-    set_new(json, "client_port", json_integer(card->client_port));
-    set_new(json, "key", json_of_hex(card->key.b, sizeof(card->key.b)));
-    set_new(json, "feed", json_of_hex(card->feed.b, sizeof(card->feed.b)));
-    set_new(json, "instance", json_of_hex(card->instance.b, sizeof(card->instance.b)));
-    set_new(json, "services", services_to_json(card));
+    json_set(json, "version", json_integer(CARD_VERSION));
+    json_set(json, "id", json_string(card->id));
+    json_set(json, "address", json_string(card->address));
+    json_set(json, "client_port", json_integer(card->client_port));
+    json_set(json, "key", json_of_hex(card->key.b, sizeof(card->key.b)));
+    json_set(json, "feed", json_of_hex(card->feed.b, sizeof(card->feed.b)));
+    json_set(json, "instance", json_of_hex(card->instance.b, sizeof(card->instance.b)));
+    json_set(json, "services", services_to_json(card));
     if (card->moved_ms > 0)
-        set_new(json, "moved_ms", json_integer((json_int_t)card->moved_ms));
-    set_new(json, "signature", json_of_hex(card->signature.b, sizeof(card->signature.b)));
+        json_set(json, "moved_ms", json_integer((json_int_t)card->moved_ms));
+    json_set(json, "signature", json_of_hex(card->signature.b, sizeof(card->signature.b)));
     return json;
 }
 

@@ -6,11 +6,6 @@
 #include "common/platform/keys/genesis_start.h"
 #include "common/pure/base/must.h"
 
-static void set_new(json_t *object, const char *key, json_t *value)
-{
-    MUST(json_object_set_new(object, key, value) == 0);
-}
-
 /* Text that is not UTF-8 becomes empty, and genesis_parse then refuses it by its field. */
 static json_t *text_json(const char *text)
 {
@@ -24,8 +19,8 @@ static json_t *t0_json(const struct genesis *plan)
     for (uint32_t i = 0; i < plan->n_t0; i++)
         MUST(json_array_append_new(keys, json_of_hex(plan->t0[i].b, 32)) == 0);
     json_t *json = json_object();
-    set_new(json, "keys", keys);
-    set_new(json, "threshold", json_integer(plan->t0_threshold));
+    json_set(json, "keys", keys);
+    json_set(json, "threshold", json_integer(plan->t0_threshold));
     return json;
 }
 
@@ -56,10 +51,10 @@ static json_t *actor_json(const struct genesis_actor *actor)
         MUST(json_array_append_new(rights, text_json(text)) == 0);
     }
     json_t *json = json_object();
-    set_new(json, "capability", text_json(actor->capability));
-    set_new(json, "key", json_of_hex(actor->key.b, sizeof(actor->key.b)));
-    set_new(json, "namespace", text_json(actor->space));
-    set_new(json, "rights", rights);
+    json_set(json, "capability", text_json(actor->capability));
+    json_set(json, "key", json_of_hex(actor->key.b, sizeof(actor->key.b)));
+    json_set(json, "namespace", text_json(actor->space));
+    json_set(json, "rights", rights);
     return json;
 }
 
@@ -76,8 +71,8 @@ static json_t *schemas_json(const struct genesis *plan)
     json_t *json = json_array();
     for (uint32_t i = 0; i < plan->n_schemas; i++) {
         json_t *one = json_object();
-        set_new(one, "type", text_json(plan->schemas[i].type));
-        set_new(one, "digest", json_of_hex(plan->schemas[i].digest.b, 32));
+        json_set(one, "type", text_json(plan->schemas[i].type));
+        json_set(one, "digest", json_of_hex(plan->schemas[i].digest.b, 32));
         MUST(json_array_append_new(json, one) == 0);
     }
     return json;
@@ -86,15 +81,15 @@ static json_t *schemas_json(const struct genesis *plan)
 static json_t *plan_json(const struct genesis *plan)
 {
     json_t *json = json_object();
-    set_new(json, "name", text_json(plan->name));
-    set_new(json, "rules_version", json_integer((json_int_t)plan->rules_version));
-    set_new(json, "created_ms", json_integer((json_int_t)plan->created_ms));
-    set_new(json, "parameters", genesis_start_parameters_json(&plan->parameters));
-    set_new(json, "t0", t0_json(plan));
-    set_new(json, "validators", validators_json(plan));
-    set_new(json, "actors", actors_json(plan));
-    set_new(json, "schemas", schemas_json(plan));
-    set_new(json, "signatures", json_array());
+    json_set(json, "name", text_json(plan->name));
+    json_set(json, "rules_version", json_integer((json_int_t)plan->rules_version));
+    json_set(json, "created_ms", json_integer((json_int_t)plan->created_ms));
+    json_set(json, "parameters", genesis_start_parameters_json(&plan->parameters));
+    json_set(json, "t0", t0_json(plan));
+    json_set(json, "validators", validators_json(plan));
+    json_set(json, "actors", actors_json(plan));
+    json_set(json, "schemas", schemas_json(plan));
+    json_set(json, "signatures", json_array());
     return json;
 }
 

@@ -23,7 +23,7 @@ void lineage_release(struct lineage *lineage)
 
 static void append(struct lineage *lineage, const struct epoch_proof *proof, struct span bytes)
 {
-    struct lineage_epoch next = {.proof = succession_proof_json(bytes),
+    struct lineage_epoch next = {.proof = json_of_span_hex(bytes),
                                  .height = epoch_proof_height(proof),
                                  .is_recovery = proof->kind == EPOCH_PROOF_RECOVERY};
 

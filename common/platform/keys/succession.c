@@ -127,17 +127,6 @@ enum cert_verdict succession_advance(struct succession *succession, const struct
 
 /* ---- as JSON ---- */
 
-json_t *succession_proof_json(struct span proof)
-{
-    char *text = mem_new(2, proof.size + 1);
-
-    hex_encode(proof.data, proof.size, text);
-    json_t *json = json_stringn(text, 2 * proof.size);
-    MUST(json != NULL);
-    free(text);
-    return json;
-}
-
 json_t *succession_cards_json(const struct succession *succession, uint32_t first, uint32_t n)
 {
     const struct membership *members = &succession->members;
@@ -148,7 +137,7 @@ json_t *succession_cards_json(const struct succession *succession, uint32_t firs
         if (members->cards[i].id[0] == 0)
             continue;
         size_t size = card_to_record(&members->cards[i], record);
-        json_array_append_new(cards, succession_proof_json(span_of(record, size)));
+        json_array_append_new(cards, json_of_span_hex(span_of(record, size)));
     }
     return cards;
 }

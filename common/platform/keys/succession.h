@@ -56,7 +56,6 @@ bool succession_is_complete(const struct succession *succession);
 
 /* ---- as JSON ---- */
 
-json_t *succession_proof_json(struct span proof);
 /* Of validators from `first` on, `n` at most. */
 json_t *succession_cards_json(const struct succession *succession, uint32_t first, uint32_t n);
 

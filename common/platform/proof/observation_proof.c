@@ -104,7 +104,7 @@ static enum proof_verdict take_size(struct observation_check *check, struct span
     entry_key_set(&values, key);
     values.bytes[0] = RANGE_VALUE;
     if (key.data[0] != RANGE_SIZE || entry_key_names(key, &names) != key.size ||
-        !entry_key_begins(entry_key_span(&values), entry_key_span(&check->prefix)))
+        !span_begins_with(entry_key_span(&values), entry_key_span(&check->prefix)))
         return PROOF_OTHER_CONTENT;
     check->prefix = values;
     check->n_expected = count;
@@ -145,7 +145,7 @@ static enum proof_verdict take_value(struct observation_check *check, struct spa
     entry_key_value(&own, entry);
     if (!span_eq(key, entry_key_span(&own)) || entry->total > INT64_MAX)
         return PROOF_OTHER_CONTENT;
-    if (!entry_key_begins(key, entry_key_span(&check->prefix)))
+    if (!span_begins_with(key, entry_key_span(&check->prefix)))
         return PROOF_INCOMPLETE;
     check->last = own;
     check->n_entries++;

@@ -14,7 +14,7 @@
 
 static json_t *hex_json(struct span bytes)
 {
-    return succession_proof_json(bytes);
+    return json_of_span_hex(bytes);
 }
 
 /* These return NULL for what a plain payload does not hold. */

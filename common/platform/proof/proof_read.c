@@ -43,16 +43,6 @@ static void finish(const struct object *object)
                       "%s has a member that does not belong there", object->name);
 }
 
-static struct span text_of(const json_t *value)
-{
-    return span_of(json_string_value(value), json_string_length(value));
-}
-
-static bool is_text(struct span text, const char *wanted)
-{
-    return span_eq(text, span_of(wanted, strlen(wanted)));
-}
-
 static uint64_t take_number(struct object *object, const char *member, uint64_t max)
 {
     uint64_t number = 0;
@@ -65,7 +55,7 @@ static uint64_t take_number(struct object *object, const char *member, uint64_t 
 
 static void take_word(struct object *object, const char *member, char *ret_text, size_t capacity)
 {
-    const struct span text = text_of(take(object, member));
+    const struct span text = json_span(take(object, member));
 
     if (!claim_is_word(text, capacity - 1) || !span_to_text(text, ret_text, capacity))
         refuse(object, member);
@@ -91,7 +81,7 @@ static struct hash take_hash(struct object *object, const char *member)
 
 bool proof_base64_read(const json_t *value, struct buf *ret_bytes)
 {
-    const struct span text = text_of(value);
+    const struct span text = json_span(value);
     size_t size = text.size / 4 * 3;
 
     if (text.size == 0)
@@ -164,13 +154,13 @@ static void read_party(struct object *object, struct claim *claim)
 
 static void read_lease(struct object *object, struct claim *claim)
 {
-    const struct span state = text_of(take(object, "state"));
+    const struct span state = json_span(take(object, "state"));
 
     take_word(object, "resource", claim->resource, sizeof(claim->resource));
     take_word(object, "nonce", claim->nonce, sizeof(claim->nonce));
-    while (claim->state < CLAIM_ENDING && !is_text(state, proof_state_name(claim->state)))
+    while (claim->state < CLAIM_ENDING && !span_is_text(state, proof_state_name(claim->state)))
         claim->state++;
-    if (!is_text(state, proof_state_name(claim->state)))
+    if (!span_is_text(state, proof_state_name(claim->state)))
         refuse(object, "state");
     if (claim->state == CLAIM_FREE)
         return;
@@ -235,7 +225,7 @@ static void read_record(struct object *object, struct claim *claim)
     claim->subject = take_hash(object, "subject");
     claim->position = take_number(object, "position", BUNDLE_EVENTS_MAX - 1);
     claim->n_codes = 1;
-    if (!outcome_named(text_of(take(object, "outcome")), &claim->codes[0]))
+    if (!outcome_named(json_span(take(object, "outcome")), &claim->codes[0]))
         refuse(object, "outcome");
 }
 
@@ -356,9 +346,9 @@ struct proof *proof_from_json(const json_t *json, struct error_detail *ret_detai
 {
     struct error_detail fault = {""};
     struct object file = {json, "the proof", 0, &fault};
-    const struct span format = text_of(take(&file, "format"));
+    const struct span format = json_span(take(&file, "format"));
 
-    if (!is_text(format, PROOF_FORMAT) && !is_text(format, PROOF_FORMAT_WITH_PARTY)) {
+    if (!span_is_text(format, PROOF_FORMAT) && !span_is_text(format, PROOF_FORMAT_WITH_PARTY)) {
         (void)explain(ret_detail, APM_ERR_BAD_INPUT,
                       "its \"format\" is not " PROOF_FORMAT
                       ": it is no proof, or needs a newer verifier");
@@ -366,7 +356,7 @@ struct proof *proof_from_json(const json_t *json, struct error_detail *ret_detai
     }
     struct proof *proof = mem_new(1, sizeof(*proof));
     read_file(&file, proof);
-    if (!is_text(format, proof_format_of(&proof->claim)))
+    if (!span_is_text(format, proof_format_of(&proof->claim)))
         refuse(&file, "format");
     if (fault.text[0] != 0) {
         (void)explain(ret_detail, APM_ERR_BAD_INPUT, "%s", fault.text);

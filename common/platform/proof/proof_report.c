@@ -15,11 +15,6 @@
 /* A longer payload or list of outcomes is left to the JSON. */
 #define QUOTED_BYTES_MAX 600u
 
-static void set(json_t *object, const char *name, json_t *value)
-{
-    MUST(json_object_set_new(object, name, value) == 0);
-}
-
 void proof_say_time(struct buf *out, const char *before, uint64_t time_ms)
 {
     const time_t seconds = (time_t)(time_ms / 1000);
@@ -211,10 +206,10 @@ static json_t *claim_json(const struct proof *proof)
     if (!claim_is_of_present(&proof->claim))
         return json;
     const struct claim_times times = claim_times_of(proof->signatures, proof->n_signatures);
-    set(json, "earliest_ms", json_integer((json_int_t)times.earliest_ms));
-    set(json, "latest_ms", json_integer((json_int_t)times.latest_ms));
+    json_set(json, "earliest_ms", json_integer((json_int_t)times.earliest_ms));
+    json_set(json, "latest_ms", json_integer((json_int_t)times.latest_ms));
     if (proof->claim.state != CLAIM_FREE)
-        set(json, "expires_ms", json_integer((json_int_t)times.expires_ms));
+        json_set(json, "expires_ms", json_integer((json_int_t)times.expires_ms));
     return json;
 }
 
@@ -224,21 +219,22 @@ json_t *proof_report_valid(const struct proof *proof, const struct lineage *line
     const struct lineage_epoch *recovery = last_recovery(lineage);
     json_t *report = json_object(), *signers = json_array();
 
-    set(report, "valid", json_true());
-    set(report, "sentence", sentence_of(proof, lineage, content));
-    set(report, "chain", json_of_hex(proof->chain.b, sizeof(proof->chain.b)));
-    set(report, "epoch", json_integer((json_int_t)proof->epoch));
+    json_set(report, "valid", json_true());
+    json_set(report, "sentence", sentence_of(proof, lineage, content));
+    json_set(report, "chain", json_of_hex(proof->chain.b, sizeof(proof->chain.b)));
+    json_set(report, "epoch", json_integer((json_int_t)proof->epoch));
     if (recovery != NULL)
-        set(report, "recovered_height", json_integer((json_int_t)recovery->height));
-    set(report, "evidence", json_string(proof->has_certificate ? "certificate" : "signatures"));
+        json_set(report, "recovered_height", json_integer((json_int_t)recovery->height));
+    json_set(report, "evidence",
+             json_string(proof->has_certificate ? "certificate" : "signatures"));
     for (uint32_t i = 0; i < proof->n_signatures; i++)
         MUST(json_array_append_new(signers, json_string(proof->signatures[i].validator)) == 0);
     if (!proof->has_certificate)
-        set(report, "signers", json_incref(signers));
+        json_set(report, "signers", json_incref(signers));
     json_decref(signers);
-    set(report, proof_claim_name(proof->claim.kind), claim_json(proof));
+    json_set(report, proof_claim_name(proof->claim.kind), claim_json(proof));
     if (content != NULL)
-        set(report, "content", json_incref(content));
+        json_set(report, "content", json_incref(content));
     return report;
 }
 

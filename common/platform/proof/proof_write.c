@@ -9,19 +9,9 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/outcome.h"
 
-static void set(json_t *object, const char *name, json_t *value)
-{
-    MUST(json_object_set_new(object, name, value) == 0);
-}
-
-static void set_number(json_t *object, const char *name, uint64_t number)
-{
-    set(object, name, json_integer((json_int_t)number));
-}
-
 static void set_hash(json_t *object, const char *name, const struct hash *hash)
 {
-    set(object, name, json_of_hex(hash->b, sizeof(hash->b)));
+    json_set(object, name, json_of_hex(hash->b, sizeof(hash->b)));
 }
 
 json_t *proof_base64_json(struct span bytes)
@@ -79,22 +69,22 @@ json_t *proof_outcomes_json(const struct claim *claim)
 static void set_word(json_t *json, const char *name, const char *word)
 {
     if (word[0] != 0)
-        set(json, name, json_string(word));
+        json_set(json, name, json_string(word));
 }
 
 static void set_lease(json_t *json, const struct claim *claim)
 {
-    set(json, "resource", json_string(claim->resource));
-    set(json, "nonce", json_string(claim->nonce));
-    set(json, "state", json_string(proof_state_name(claim->state)));
+    json_set(json, "resource", json_string(claim->resource));
+    json_set(json, "nonce", json_string(claim->nonce));
+    json_set(json, "state", json_string(proof_state_name(claim->state)));
     if (claim->state == CLAIM_FREE)
         return;
-    set(json, "holder", json_string(claim->holder));
+    json_set(json, "holder", json_string(claim->holder));
     set_hash(json, "lease_id", &claim->lease_id);
-    set_number(json, "token", claim->token);
-    set_number(json, "issued_ms", claim->issued_ms);
+    json_set_u64(json, "token", claim->token);
+    json_set_u64(json, "issued_ms", claim->issued_ms);
     if (claim_names_party(claim))
-        set(json, "issuer", json_of_hex(claim->issuer.b, sizeof(claim->issuer.b)));
+        json_set(json, "issuer", json_of_hex(claim->issuer.b, sizeof(claim->issuer.b)));
     set_word(json, "member", claim->member);
 }
 
@@ -104,20 +94,20 @@ static void set_keys(json_t *json, const char *name, const struct claim_keys *ke
 
     for (uint32_t i = 0; i < keys->n; i++)
         MUST(json_array_append_new(list, json_of_hex(keys->all[i].b, sizeof(struct key))) == 0);
-    set(json, name, list);
+    json_set(json, name, list);
 }
 
 static void set_object(json_t *json, const struct claim *claim)
 {
     const struct claim_object *object = &claim->object;
 
-    set(json, "name", json_string(object->name));
-    set(json, "nonce", json_string(claim->nonce));
-    set_number(json, "revision", object->revision);
+    json_set(json, "name", json_string(object->name));
+    json_set(json, "nonce", json_string(claim->nonce));
+    json_set_u64(json, "revision", object->revision);
     if (object->revision == 0)
         return;
-    set_number(json, "created_revision", object->created);
-    set_number(json, "changes", object->n_changes);
+    json_set_u64(json, "created_revision", object->created);
+    json_set_u64(json, "changes", object->n_changes);
     set_hash(json, "value_digest", &object->value);
     set_word(json, "lease", object->lease);
     if (object->lease[0] != 0)
@@ -126,8 +116,8 @@ static void set_object(json_t *json, const struct claim *claim)
     set_word(json, "state", object->state);
     if (object->need == 0)
         return;
-    set(json, "requester", json_of_hex(object->requester.b, sizeof(struct key)));
-    set_number(json, "need", object->need);
+    json_set(json, "requester", json_of_hex(object->requester.b, sizeof(struct key)));
+    json_set_u64(json, "need", object->need);
     set_keys(json, "yes", &object->yes);
     set_keys(json, "no", &object->no);
 }
@@ -136,7 +126,7 @@ json_t *proof_claim_json(const struct claim *claim)
 {
     json_t *json = json_object();
 
-    set(json, "namespace", json_string(claim->space));
+    json_set(json, "namespace", json_string(claim->space));
     switch (claim->kind) {
     case CLAIM_LEASE:
         set_lease(json, claim);
@@ -145,17 +135,17 @@ json_t *proof_claim_json(const struct claim *claim)
         set_object(json, claim);
         break;
     case CLAIM_RECORD:
-        set_number(json, "seq", claim->seq);
-        set_number(json, "height", claim->height);
+        json_set_u64(json, "seq", claim->seq);
+        json_set_u64(json, "height", claim->height);
         set_hash(json, "subject", &claim->subject);
-        set_number(json, "position", claim->position);
-        set(json, "outcome", json_string(outcome_name(claim->codes[0])));
+        json_set_u64(json, "position", claim->position);
+        json_set(json, "outcome", json_string(outcome_name(claim->codes[0])));
         break;
     case CLAIM_BUNDLE:
         set_hash(json, "id", &claim->subject);
-        set_number(json, "first_seq", claim->seq);
-        set_number(json, "height", claim->height);
-        set(json, "outcomes", proof_outcomes_json(claim));
+        json_set_u64(json, "first_seq", claim->seq);
+        json_set_u64(json, "height", claim->height);
+        json_set(json, "outcomes", proof_outcomes_json(claim));
         break;
     }
     return json;
@@ -168,14 +158,14 @@ static json_t *signatures_json(const struct proof *proof)
     for (uint32_t i = 0; i < proof->n_signatures; i++) {
         const struct claim_signature *own = &proof->signatures[i];
         json_t *json = json_object();
-        set(json, "validator", json_string(own->validator));
+        json_set(json, "validator", json_string(own->validator));
         if (claim_is_of_present(&proof->claim)) {
-            set_number(json, "height", own->height);
-            set_number(json, "time_ms", own->time_ms);
+            json_set_u64(json, "height", own->height);
+            json_set_u64(json, "time_ms", own->time_ms);
         }
         if (proof->claim.state != CLAIM_FREE)
-            set_number(json, "expires_ms", own->expires_ms);
-        set(json, "signature", proof_base64_json(span_of(own->sig.b, sizeof(own->sig.b))));
+            json_set_u64(json, "expires_ms", own->expires_ms);
+        json_set(json, "signature", proof_base64_json(span_of(own->sig.b, sizeof(own->sig.b))));
         MUST(json_array_append_new(list, json) == 0);
     }
     return list;
@@ -186,15 +176,15 @@ static json_t *certificate_json(const struct inclusion *inclusion)
     json_t *json = json_object();
 
     set_hash(json, "chain_before", &inclusion->chain_before);
-    set_number(json, "first_seq", inclusion->first_seq);
-    set(json, "leaves", proof_base64_json(inclusion->leaves));
-    set(json, "later", proof_base64_json(inclusion->later));
-    set_number(json, "n_records", inclusion->n_records);
+    json_set_u64(json, "first_seq", inclusion->first_seq);
+    json_set(json, "leaves", proof_base64_json(inclusion->leaves));
+    json_set(json, "later", proof_base64_json(inclusion->later));
+    json_set_u64(json, "n_records", inclusion->n_records);
     set_hash(json, "tree_root", &inclusion->tree_root);
-    set(json, "path", proof_base64_json(inclusion->path));
+    json_set(json, "path", proof_base64_json(inclusion->path));
     set_hash(json, "authority_root", &inclusion->authority_root);
-    set(json, "header", proof_base64_json(inclusion->header));
-    set(json, "commit", proof_base64_json(inclusion->commit));
+    json_set(json, "header", proof_base64_json(inclusion->header));
+    json_set(json, "commit", proof_base64_json(inclusion->commit));
     return json;
 }
 
@@ -202,17 +192,17 @@ json_t *proof_to_json(const struct proof *proof)
 {
     json_t *json = json_object();
 
-    set(json, "format", json_string(proof_format_of(&proof->claim)));
+    json_set(json, "format", json_string(proof_format_of(&proof->claim)));
     set_hash(json, "chain", &proof->chain);
-    set_number(json, "epoch", proof->epoch);
-    set(json, proof_claim_name(proof->claim.kind), proof_claim_json(&proof->claim));
+    json_set_u64(json, "epoch", proof->epoch);
+    json_set(json, proof_claim_name(proof->claim.kind), proof_claim_json(&proof->claim));
     if (proof->has_certificate)
-        set(json, "certificate", certificate_json(&proof->inclusion));
+        json_set(json, "certificate", certificate_json(&proof->inclusion));
     else
-        set(json, "signatures", signatures_json(proof));
+        json_set(json, "signatures", signatures_json(proof));
     if (proof->content.size > 0)
-        set(json, "content", proof_base64_json(proof->content));
-    set(json, "epochs", proof->epochs != NULL ? json_incref(proof->epochs) : json_array());
+        json_set(json, "content", proof_base64_json(proof->content));
+    json_set(json, "epochs", proof->epochs != NULL ? json_incref(proof->epochs) : json_array());
     return json;
 }
 

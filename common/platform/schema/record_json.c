@@ -1,5 +1,6 @@
 #include "common/platform/schema/record_json.h"
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/schema/step_json.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/joint.h"
@@ -9,11 +10,6 @@
 static void set_text(json_t *json, const char *name, struct span text)
 {
     json_object_set_new(json, name, json_stringn((const char *)text.data, text.size));
-}
-
-static void set_u64(json_t *json, const char *name, uint64_t value)
-{
-    json_object_set_new(json, name, json_integer((json_int_t)value));
 }
 
 static void set_hash(json_t *json, const char *name, const struct hash *hash)
@@ -81,13 +77,13 @@ json_t *record_json_of_bundle(const struct looked_up *at, uint64_t index, const 
     set_hash(json, "bundle", &bundle->id);
     json_object_set_new(json, "state", json_string(state));
     set_text(json, "namespace", bundle->body.space);
-    set_u64(json, "height", at->block.height);
-    set_u64(json, "index", index);
-    set_u64(json, "time_ms", at->time_ms);
+    json_set_u64(json, "height", at->block.height);
+    json_set_u64(json, "index", index);
+    json_set_u64(json, "time_ms", at->time_ms);
     set_hash(json, "block", &at->id);
     set_key(json, "actor", &bundle->body.actor);
-    set_u64(json, "nonce", bundle->body.nonce);
-    set_u64(json, "expiry_height", bundle->body.expiry_height);
+    json_set_u64(json, "nonce", bundle->body.nonce);
+    json_set_u64(json, "expiry_height", bundle->body.expiry_height);
     json_object_set_new(json, "events", events_json(at->records, bundle));
     return json;
 }
@@ -100,15 +96,15 @@ json_t *record_json(const struct looked_up *at, uint64_t seq, const struct recor
     json_t *event = step_or_event_json(record->event);
 
     set_text(json, "namespace", record->space);
-    set_u64(json, "seq", seq);
-    set_u64(json, "height", at->block.height);
-    set_u64(json, "index", record->index);
+    json_set_u64(json, "seq", seq);
+    json_set_u64(json, "height", at->block.height);
+    json_set_u64(json, "index", record->index);
     json_object_set_new(json, "kind", json_string(record->bundle == NULL ? "derived" : "event"));
     json_object_set(json, "type", json_object_get(event, "type"));
     set_outcome(json, record->code);
     if (record->bundle != NULL) {
         set_hash(json, "bundle", &record->bundle->id);
-        set_u64(json, "position", record->position);
+        json_set_u64(json, "position", record->position);
         set_key(json, "actor", &record->bundle->body.actor);
     }
     struct records walk = at->records;
@@ -116,7 +112,7 @@ json_t *record_json(const struct looked_up *at, uint64_t seq, const struct recor
         continue;
     set_party(json, &walk, record);
     json_object_set_new(json, "event", event);
-    set_u64(json, "time_ms", at->time_ms);
+    json_set_u64(json, "time_ms", at->time_ms);
     set_hash(json, "block", &at->id);
     return json;
 }

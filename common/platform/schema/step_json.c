@@ -1,6 +1,7 @@
 #include "common/platform/schema/step_json.h"
 
 #include "common/platform/json/event_json.h"
+#include "common/platform/json/json_field.h"
 #include "common/platform/schema/value_json.h"
 
 struct member {
@@ -31,17 +32,12 @@ static struct event_field field_of(const struct member *member)
                                 .offset = member->offset};
 }
 
-static struct span text_of(const json_t *value)
-{
-    return span_of(json_string_value(value), json_string_length(value));
-}
-
 /* ---- reading ---- */
 
 static enum apm_err read_vote(const json_t *value, struct step_envelope *envelope,
                               struct error_detail *ret_detail)
 {
-    envelope->vote = step_vote_named(text_of(value));
+    envelope->vote = step_vote_named(json_span(value));
     return envelope->vote != STEP_VOTE_NONE
                ? APM_OK
                : explain(ret_detail, APM_ERR_BAD_INPUT,
@@ -96,7 +92,7 @@ bool step_json_is_step(const json_t *event)
 {
     const json_t *type = json_object_get(event, "type");
 
-    return step_name_is_valid(text_of(type)) && !has_zero(type);
+    return step_name_is_valid(json_span(type)) && !has_zero(type);
 }
 
 enum apm_err step_json_address(const json_t *event, struct step_address *ret_address,
@@ -147,7 +143,7 @@ enum apm_err step_json_envelope(const json_t *event, const struct definition *de
                                          json_object_get(payload, "data"), &data, ret_detail);
     if (err == APM_OK) {
         const uint32_t passes =
-            definition_passes(definition, definition_find_step(definition, text_of(name)));
+            definition_passes(definition, definition_find_step(definition, json_span(name)));
         envelope.passes = passes > 1 ? passes : 0;
         envelope.data = buf_span(&data);
         if (!append_envelope(&envelope, ret_bytes))

@@ -71,6 +71,13 @@ bool admin_send(struct admin *admin, struct span to, struct span frame);
 
 /* {"message": ..., "hint": ...} for an error's body; hint may be NULL. */
 void admin_error_body(struct buf *body, const char *message, const char *hint);
+/* The same for a query's handler, which returns `err`. */
+static inline enum apm_err admin_refuse(struct buf *ret_body, enum apm_err err, const char *message,
+                                        const char *hint)
+{
+    admin_error_body(ret_body, message, hint);
+    return err;
+}
 
 /* <run_dir>/<service without "apm2-">.sock into out; APM_ERR_CONFIG when too long. */
 WARN_UNUSED enum apm_err admin_path(const char *run_dir, const char *service,

@@ -8,20 +8,10 @@
 
 #include <stdint.h>
 
-static inline uint64_t earlier_ms(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms < b_ms ? a_ms : b_ms;
-}
-
 /* Saturates, so that a wait for ever stays one. */
 static inline uint64_t after_ms(uint64_t at_ms, uint64_t span_ms)
 {
     return span_ms > UINT64_MAX - at_ms ? UINT64_MAX : at_ms + span_ms;
-}
-
-static inline uint64_t later_ms(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms > b_ms ? a_ms : b_ms;
 }
 
 #endif

@@ -76,6 +76,33 @@ static inline int u64_cmp(uint64_t a, uint64_t b)
     return (a > b) - (a < b);
 }
 
+static inline uint64_t min_u64(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline uint64_t max_u64(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* The difference, or 0 where it would be negative. */
+static inline uint64_t minus_u64(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+/* A set of up to 64 things, such as validators, has one bit for each. */
+static inline uint64_t bit_u64(uint32_t place)
+{
+    return UINT64_C(1) << place;
+}
+
+static inline uint32_t count_bits(uint64_t bits)
+{
+    return (uint32_t)__builtin_popcountll(bits);
+}
+
 static inline int term_cmp(struct term a, struct term b)
 {
     int by_epoch = u64_cmp(a.epoch, b.epoch);
@@ -103,6 +130,12 @@ static inline struct span span_of(const void *data, size_t size)
     return (struct span){(const uint8_t *)data, size};
 }
 
+/* Without its final zero. */
+static inline struct span span_of_text(const char *text)
+{
+    return span_of(text, strlen(text));
+}
+
 static inline struct span hash_span(const struct hash *hash)
 {
     return span_of(hash->b, sizeof(hash->b));
@@ -111,6 +144,34 @@ static inline struct span hash_span(const struct hash *hash)
 static inline bool span_eq(struct span a, struct span b)
 {
     return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
+}
+
+static inline bool span_is_text(struct span span, const char *text)
+{
+    return span_eq(span, span_of_text(text));
+}
+
+static inline bool span_begins_with(struct span span, struct span prefix)
+{
+    return span.size >= prefix.size && span_eq(span_of(span.data, prefix.size), prefix);
+}
+
+/* Bytewise, and a prefix comes before what it begins. This is the order of names and keys. */
+static inline int span_cmp(struct span a, struct span b)
+{
+    size_t size = a.size < b.size ? a.size : b.size;
+    int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
+
+    return order != 0 ? order : u64_cmp(a.size, b.size);
+}
+
+/* Hash number `i` of those that stand one after another in the span. */
+static inline struct hash hashes_at(struct span hashes, uint64_t i)
+{
+    struct hash hash;
+
+    memcpy(hash.b, hashes.data + i * sizeof(hash), sizeof(hash));
+    return hash;
 }
 
 /* False, and nothing is written: it is empty, does not fit, or holds a zero byte. */

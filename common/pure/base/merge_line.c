@@ -1,12 +1,13 @@
 #include "common/pure/base/merge_line.h"
 
 #include "common/pure/base/deadline.h"
+#include "common/pure/base/ids.h"
 
 /* Callers on other hosts, as those of a gateway, come back more slowly than threads. The longer a
  * block takes, the longer it pays to wait for them. */
 static uint64_t crowd_wait_ms(const struct merge_line *line)
 {
-    return later_ms(MERGE_CROWD_WAIT_MS, earlier_ms(line->took_ms, MERGE_CROWD_WAIT_MAX_MS));
+    return max_u64(MERGE_CROWD_WAIT_MS, min_u64(line->took_ms, MERGE_CROWD_WAIT_MAX_MS));
 }
 
 /* If nobody has come back by then, the rest of the crowd is no longer expected. */
@@ -46,8 +47,8 @@ void merge_line_greet(struct merge_line *line, uint64_t now_ms)
 
 static uint64_t crowd_back_ms(const struct merge_line *line, uint64_t oldest_ms)
 {
-    return earlier_ms(crowd_gone_ms(line),
-                      after_ms(later_ms(oldest_ms, line->answered_ms), crowd_wait_ms(line)));
+    return min_u64(crowd_gone_ms(line),
+                   after_ms(max_u64(oldest_ms, line->answered_ms), crowd_wait_ms(line)));
 }
 
 uint64_t merge_line_due_ms(const struct merge_line *line, uint64_t oldest_ms)
@@ -58,8 +59,8 @@ uint64_t merge_line_due_ms(const struct merge_line *line, uint64_t oldest_ms)
     if (line->n_waiting >= MERGE_EVENTS_MAX)
         return oldest_ms;
     if (line->n_expected > 0)
-        due_ms = later_ms(due_ms, crowd_back_ms(line, oldest_ms));
+        due_ms = max_u64(due_ms, crowd_back_ms(line, oldest_ms));
     if (line->n_merged >= MERGE_BUSY)
-        due_ms = later_ms(due_ms, after_ms(line->left_ms, MERGE_BUSY_WAIT_MS));
-    return earlier_ms(due_ms, after_ms(oldest_ms, longest_ms));
+        due_ms = max_u64(due_ms, after_ms(line->left_ms, MERGE_BUSY_WAIT_MS));
+    return min_u64(due_ms, after_ms(oldest_ms, longest_ms));
 }

@@ -7,16 +7,11 @@
 #define GOVERNANCE_DIVISOR 16u
 #define GOVERNANCE_BYTES_MIN MIB
 
-static bool is(struct span span, const char *text)
-{
-    return span_eq(span, span_of(text, strlen(text)));
-}
-
 enum feed_share feed_share_of(struct span space)
 {
-    if (is(space, FEEDS_EVIDENCE))
+    if (span_is_text(space, FEEDS_EVIDENCE))
         return SHARE_EVIDENCE;
-    return is(space, FEEDS_GOVERNANCE) ? SHARE_GOVERNANCE : SHARE_TELEMETRY;
+    return span_is_text(space, FEEDS_GOVERNANCE) ? SHARE_GOVERNANCE : SHARE_TELEMETRY;
 }
 
 const char *feed_share_name(enum feed_share share)

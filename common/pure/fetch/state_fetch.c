@@ -4,11 +4,6 @@
 
 enum { MISSING, ASKED, HERE };
 
-static uint64_t bit(uint32_t peer)
-{
-    return UINT64_C(1) << peer;
-}
-
 static const struct state_manifest *manifest_of(const struct state_fetch *fetch)
 {
     return &fetch->survey.choice.manifest;
@@ -96,8 +91,8 @@ static uint32_t expire_requests(struct state_fetch *fetch, uint64_t now_ms)
             want_again(fetch, &asked);
         if (due != SOURCE_LOST || asked.is_excused)
             continue;
-        fetch->useless |= bit(peer);
-        if ((sources->heard & bit(peer)) != 0 && asked.asked_ms < sources->overtaken_ms) {
+        fetch->useless |= bit_u64(peer);
+        if ((sources->heard & bit_u64(peer)) != 0 && asked.asked_ms < sources->overtaken_ms) {
             strikes_add(sources->config.strikes, peer, STRIKE_WITHHELD, now_ms);
             return peer;
         }
@@ -126,7 +121,7 @@ static struct fetch_order next_piece(struct state_fetch *fetch, const struct sur
     const uint32_t number = fetch->first_missing;
     if (number < n)
         peer = sources_choose(&fetch->sources, number, view->now_ms);
-    if (peer == SOURCE_NONE || (view->able & bit(peer)) == 0)
+    if (peer == SOURCE_NONE || (view->able & bit_u64(peer)) == 0)
         return (struct fetch_order){.kind = FETCH_ORDER_NONE};
     const struct source_request asked = {.from = number, .to = number, .asked_ms = view->now_ms};
     fetch->pieces[number] = ASKED;
@@ -142,8 +137,8 @@ static void note_lack(struct state_fetch *fetch, uint32_t from, const struct wir
         return;
     if (!asked.is_late)
         want_again(fetch, &asked);
-    fetch->without |= bit(from);
-    fetch->useless |= bit(from);
+    fetch->without |= bit_u64(from);
+    fetch->useless |= bit_u64(from);
     sources_pause(&fetch->sources, from, now_ms);
 }
 
@@ -161,14 +156,14 @@ static enum piece_verdict take_piece(struct state_fetch *fetch, uint32_t from,
         return PIECE_NEEDLESS;
     if ((is_owed && piece->number != asked.from) ||
         !state_piece_is_right(manifest_of(fetch), piece->number, piece->bytes)) {
-        fetch->useless |= bit(from);
+        fetch->useless |= bit_u64(from);
         strikes_add(strikes, from, STRIKE_BAD_PIECE, now_ms);
         return PIECE_WRONG;
     }
     if (fetch->pieces[piece->number] == HERE)
         return PIECE_NEEDLESS;
-    fetch->without &= ~bit(from);
-    fetch->useless &= ~bit(from);
+    fetch->without &= ~bit_u64(from);
+    fetch->useless &= ~bit_u64(from);
     strikes_forgive(strikes, from);
     return PIECE_RIGHT;
 }
@@ -181,7 +176,7 @@ static struct fetch_order next_debts(struct state_fetch *fetch, const struct sur
 
     if (unasked != 0) {
         uint32_t peer = (uint32_t)__builtin_ctzll(unasked);
-        fetch->debts_asked |= bit(peer);
+        fetch->debts_asked |= bit_u64(peer);
         return order_piece(fetch, peer, 0, manifest_of(fetch)->n_pieces);
     }
     if ((view->able & ~fetch->debts_told & ~fetch->useless) == 0 || view->now_ms >= fetch->debts_ms)
@@ -192,9 +187,9 @@ static struct fetch_order next_debts(struct state_fetch *fetch, const struct sur
 static enum piece_verdict take_debts(struct state_fetch *fetch, uint32_t from,
                                      const struct wire_piece *piece)
 {
-    if ((fetch->debts_asked & ~fetch->debts_told & bit(from)) == 0)
+    if ((fetch->debts_asked & ~fetch->debts_told & bit_u64(from)) == 0)
         return PIECE_NEEDLESS;
-    fetch->debts_told |= bit(from);
+    fetch->debts_told |= bit_u64(from);
     return piece->is_gone != 0 ? PIECE_NEEDLESS : PIECE_DEBTS;
 }
 

@@ -15,23 +15,13 @@
 /* If nothing was decided for this long, its probes are all there is to go by. */
 #define UNVOTED_MEMORY_MS 60000u
 
-static uint64_t bit(uint32_t validator)
-{
-    return UINT64_C(1) << validator;
-}
-
-static uint32_t count(uint64_t set)
-{
-    return (uint32_t)__builtin_popcountll(set);
-}
-
 static uint64_t heard_set(const struct facts *facts)
 {
-    uint64_t set = facts->self < facts->n ? bit(facts->self) : 0;
+    uint64_t set = facts->self < facts->n ? bit_u64(facts->self) : 0;
 
     for (uint32_t i = 0; i < facts->n; i++)
         if (facts->validators[i].heard_age_ms < facts->silence_ms)
-            set |= bit(i);
+            set |= bit_u64(i);
     return set;
 }
 
@@ -40,8 +30,8 @@ static bool is_deaf(const struct facts *facts, uint32_t i, uint64_t heard)
 {
     uint32_t quorum = quorum_size(facts->n);
 
-    return count(heard) >= quorum && (facts->validators[i].duty == DUTY_HEARS_FEW ||
-                                      count(facts->validators[i].hears & heard) < quorum);
+    return count_bits(heard) >= quorum && (facts->validators[i].duty == DUTY_HEARS_FEW ||
+                                           count_bits(facts->validators[i].hears & heard) < quorum);
 }
 
 /* False: it signs probes, and blocks were decided without a vote of its own all the while. */
@@ -56,7 +46,7 @@ static bool works(const struct facts *facts, uint32_t i, uint64_t heard)
     const struct validator_facts *it = &facts->validators[i];
     bool is_able = it->duty == DUTY_WORKS || it->duty == DUTY_HEARS_FEW || it->is_double;
 
-    return (heard & bit(i)) && is_able && it->work_age_ms < facts->idle_ms &&
+    return (heard & bit_u64(i)) && is_able && it->work_age_ms < facts->idle_ms &&
            (!is_deaf(facts, i, heard) || it->is_double) && is_voting(facts, it);
 }
 
@@ -141,7 +131,7 @@ static void say_idle(const struct facts *facts, uint32_t i, uint64_t heard, stru
 {
     const struct validator_facts *it = &facts->validators[i];
 
-    if (!(heard & bit(i))) {
+    if (!(heard & bit_u64(i))) {
         reason_remedy_on(reason_add(verdict, LEVEL_DEGRADED, "%s is not heard from", it->id), facts,
                          REMEDY_LOOK, it->id);
     } else if ((it->duty == DUTY_WORKS || it->duty == DUTY_HEARS_FEW) && is_deaf(facts, i, heard)) {
@@ -178,7 +168,7 @@ static bool say_cut_off(const struct facts *facts, uint64_t heard, struct verdic
 {
     const struct validator_facts *self = &facts->validators[facts->self];
 
-    if (facts->n < 3 || (heard & ~bit(facts->self)) != 0)
+    if (facts->n < 3 || (heard & ~bit_u64(facts->self)) != 0)
         return false;
     if (facts->moved_to != NULL) {
         reason_ask(reason_add(verdict, LEVEL_DEGRADED,
@@ -235,7 +225,7 @@ bool judge_outsider(const struct facts *facts, struct verdict *verdict)
                     "apm2 help node join");
         return true;
     }
-    if ((heard_set(facts) & ~bit(facts->self)) != 0)
+    if ((heard_set(facts) & ~bit_u64(facts->self)) != 0)
         return false;
     if (facts->seat == SEAT_NONE)
         reason_type(reason_add(verdict, LEVEL_DEGRADED,
@@ -256,19 +246,19 @@ void judge_validators(const struct facts *facts, struct verdict *verdict)
         return;
     }
     for (uint32_t i = 0; i < facts->n; i++)
-        verdict->working |= works(facts, i, heard) ? bit(i) : 0;
+        verdict->working |= works(facts, i, heard) ? bit_u64(i) : 0;
     for (uint32_t i = 0; i < facts->n; i++) {
         if (facts->validators[i].is_double)
             say_double(facts, &facts->validators[i], verdict);
         if (facts->validators[i].is_ignored)
             say_ignored(facts, &facts->validators[i], verdict);
     }
-    verdict->n_working = count(verdict->working);
+    verdict->n_working = count_bits(verdict->working);
     say_quorum(facts, verdict);
     if (say_cut_off(facts, heard, verdict))
         return;
     for (uint32_t i = 0; i < facts->n; i++)
-        if (!(verdict->working & bit(i)) && !facts->validators[i].is_double &&
+        if (!(verdict->working & bit_u64(i)) && !facts->validators[i].is_double &&
             ++n_named <= VALIDATORS_NAMED)
             say_idle(facts, i, heard, verdict);
     if (n_named > VALIDATORS_NAMED)

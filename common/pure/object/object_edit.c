@@ -70,14 +70,6 @@ bool object_name_is_valid(struct span name, size_t max)
     return name.size > 0 && name.size <= max;
 }
 
-int object_name_cmp(struct span a, struct span b)
-{
-    size_t size = a.size < b.size ? a.size : b.size;
-    int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
-
-    return order != 0 ? order : u64_cmp(a.size, b.size);
-}
-
 /* ---- checks ---- */
 
 static const char *flaw_of_compare(const struct object_edit *edit)

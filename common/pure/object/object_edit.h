@@ -87,8 +87,6 @@ static inline bool object_edit_has_range(const struct object_edit *edit)
 
 /* One to `max` bytes from 0x21 to 0x7e. */
 bool object_name_is_valid(struct span name, size_t max);
-/* By their bytes; a name comes before all longer ones that begin with it. */
-int object_name_cmp(struct span a, struct span b);
 
 /* What is wrong with the list, in words. NULL: nothing. `n_max` is the limit of the event's field,
  * and selects its rules: SMALL_EDITS_MAX or OBJECT_EDITS_MAX. */

@@ -144,15 +144,10 @@ size_t sealed_restore(const struct sealed *feed, struct span space, uint8_t out[
 
 /* ---- horizons ---- */
 
-static uint64_t before(uint64_t time_ms, uint64_t span_ms)
-{
-    return time_ms > span_ms ? time_ms - span_ms : 0;
-}
-
 /* The horizon goes back only if clocks that were ahead have put it into the future. */
 uint64_t horizon_lowest_ms(const struct horizon_facts *facts)
 {
-    return facts->base->horizon_ms > facts->now_ms ? before(facts->now_ms, SLACK_MS)
+    return facts->base->horizon_ms > facts->now_ms ? minus_u64(facts->now_ms, SLACK_MS)
                                                    : facts->base->horizon_ms;
 }
 
@@ -161,8 +156,8 @@ uint64_t horizon_highest_ms(const struct horizon_facts *facts, bool is_unanimous
     const uint64_t last_ms = facts->base->horizon_ms;
     const uint64_t complete_ms =
         facts->own_left_ms < facts->now_ms ? facts->own_left_ms : facts->now_ms;
-    const uint64_t next_ms = is_unanimous ? before(complete_ms, REPORT_AGE_MAX_MS + SLACK_MS)
-                                          : before(facts->now_ms, facts->patience_ms);
+    const uint64_t next_ms = is_unanimous ? minus_u64(complete_ms, REPORT_AGE_MAX_MS + SLACK_MS)
+                                          : minus_u64(facts->now_ms, facts->patience_ms);
 
     if (last_ms > facts->now_ms)
         return facts->now_ms;

@@ -7,20 +7,17 @@
 /* The row and the index entries around an entry. */
 #define ROW_BYTES 400u
 
-int entry_key_cmp(struct span a, struct span b)
-{
-    size_t size = a.size < b.size ? a.size : b.size;
-    int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
-
-    return order != 0 ? order : u64_cmp(a.size, b.size);
-}
-
 void entry_key_add(struct entry_key *key, struct span bytes)
 {
     MUST(bytes.size <= sizeof(key->bytes) - key->size);
     if (bytes.size > 0)
         memcpy(key->bytes + key->size, bytes.data, bytes.size);
     key->size += bytes.size;
+}
+
+int entry_key_cmp(struct span a, struct span b)
+{
+    return span_cmp(a, b);
 }
 
 void entry_key_set(struct entry_key *key, struct span bytes)

@@ -57,11 +57,7 @@ static inline struct span entry_key_span(const struct entry_key *key)
     return span_of(key->bytes, key->size);
 }
 
-static inline bool entry_key_begins(struct span key, struct span prefix)
-{
-    return key.size >= prefix.size && span_eq(span_of(key.data, prefix.size), prefix);
-}
-
+/* It is span_cmp. tests/whole counts these calls as a measure of the work of merging. */
 int entry_key_cmp(struct span a, struct span b);
 void entry_key_set(struct entry_key *key, struct span bytes);
 void entry_key_start(struct entry_key *key, enum entry_range range);

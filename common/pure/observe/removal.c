@@ -136,7 +136,7 @@ static enum entry_search search(const struct merge *merge, const struct sweep *s
     const enum entry_search result = merge->map.search(
         merge->map.context,
         span_of(prefix.bytes, prefix.bytes[0] == RANGE_SURVIVOR ? 1 : prefix.size), stamp, key);
-    if (result == SEARCH_FOUND && !entry_key_begins(entry_key_span(key), entry_key_span(&prefix)))
+    if (result == SEARCH_FOUND && !span_begins_with(entry_key_span(key), entry_key_span(&prefix)))
         return SEARCH_ENDED;
     return result;
 }
@@ -154,7 +154,7 @@ static bool replace_winner(struct merge *merge, const struct sweep *sweep,
     if (result == SEARCH_UNFINISHED)
         return false;
     if (result == SEARCH_FOUND &&
-        entry_key_begins(span_of(first.bytes + 1, first.size - 1),
+        span_begins_with(span_of(first.bytes + 1, first.size - 1),
                          span_of(key->bytes + 1, key->size - 1)) &&
         merge_get(merge, &first, &reserve)) {
         register_store(merge, key, reserve, entry_newest_stamp(winner), winner);
@@ -270,7 +270,7 @@ bool removal_blocks(const struct merge *merge, const struct wire_state_entry *en
     for (const struct sweep *sweep = merge->unfinished; sweep != NULL; sweep = sweep->next) {
         entry_key_object(&key, RANGE_TOMBSTONE, entry);
         if (sweep != own &&
-            entry_key_begins(entry_key_span(&key), span_of(sweep->target.bytes, sweep->id_size)))
+            span_begins_with(entry_key_span(&key), span_of(sweep->target.bytes, sweep->id_size)))
             return true;
     }
     return false;

@@ -58,5 +58,5 @@ bool joint_id_is_of_node(struct span id, struct span node)
     entry_key_set(&prefix, span_of("node/", strlen("node/")));
     entry_key_add(&prefix, node);
     entry_key_byte(&prefix, '/');
-    return entry_key_begins(id, entry_key_span(&prefix));
+    return span_begins_with(id, entry_key_span(&prefix));
 }

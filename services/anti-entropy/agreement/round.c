@@ -18,20 +18,10 @@
 /* Computing anchors takes at most about one part in so many of the worker's time. */
 #define DUTY 4u
 
-static uint64_t longer(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms > b_ms ? a_ms : b_ms;
-}
-
-static uint64_t shorter(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms < b_ms ? a_ms : b_ms;
-}
-
 /* How long a peer may be silent because it computes the next state. */
 static uint64_t computing_ms(const struct anchor_round *round, const struct anchor_view *view)
 {
-    return longer(view->draft_ms, round->progress.estimate_ms);
+    return max_u64(view->draft_ms, round->progress.estimate_ms);
 }
 
 /* Costly anchors in a row leave time for other work, but a single one does not delay a small one.
@@ -39,7 +29,7 @@ static uint64_t computing_ms(const struct anchor_round *round, const struct anch
 static uint64_t rest_ms(const struct anchor_round *round, const struct anchor_view *view)
 {
     return GAP_MIN_MS +
-           2 * shorter(round->last_draft_ms, longer(round->earlier_draft_ms, view->next_draft_ms));
+           2 * min_u64(round->last_draft_ms, max_u64(round->earlier_draft_ms, view->next_draft_ms));
 }
 
 static bool is_present(const struct anchor_round *round, const struct anchor_view *view, uint32_t i)
@@ -227,7 +217,7 @@ struct round_action round_next(struct anchor_round *round, const struct anchor_v
     if (!progress->has_begun)
         round->last_draft_ms = view->draft_ms;
     if (progress->quorum_ms == 0)
-        progress->estimate_ms = shorter(view->next_draft_ms, ESTIMATE_MAX_MS);
+        progress->estimate_ms = min_u64(view->next_draft_ms, ESTIMATE_MAX_MS);
     const uint32_t n_present = count_present(round, view);
     const bool is_called = progress->has_begun || is_needed || n_present > 1;
     const bool is_resting =

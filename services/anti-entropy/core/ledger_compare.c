@@ -61,14 +61,6 @@ struct wire_records_query ledger_compare_records(const struct ledger_compare *co
 
 /* ---- heads ---- */
 
-static struct hash hash_at(struct span hashes, uint64_t i)
-{
-    struct hash hash;
-
-    memcpy(hash.b, hashes.data + i * sizeof(hash), sizeof(hash));
-    return hash;
-}
-
 /* The peer cannot be helped. What this node found out stands. */
 static void end_by(struct ledger_compare *compare, enum compare_fault fault)
 {
@@ -91,10 +83,10 @@ static void take_first(struct ledger_compare *compare, const struct wire_ledger_
 {
     compare->height = theirs->high;
     compare->own.n_records = own->n_records;
-    compare->own.chain = hash_at(own->chains, 0);
+    compare->own.chain = hashes_at(own->chains, 0);
     compare->theirs.top = theirs->top;
     compare->theirs.n_records = theirs->n_records;
-    compare->theirs.chain = hash_at(theirs->chains, 0);
+    compare->theirs.chain = hashes_at(theirs->chains, 0);
     compare->is_equal = hash_eq(&compare->own.chain, &compare->theirs.chain);
     compare->high = compare->height;
     if (compare->is_equal)
@@ -113,7 +105,7 @@ static void take_points(struct ledger_compare *compare, const struct wire_ledger
     for (uint64_t i = 0; i < query.n_points; i++) {
         /* As STORE_GET_LEDGER_POINTS spaces them. */
         uint64_t height = query.low + (query.high - query.low) * (i + 1) / query.n_points;
-        const struct hash ours = hash_at(own->chains, i), other = hash_at(theirs->chains, i);
+        const struct hash ours = hashes_at(own->chains, i), other = hashes_at(theirs->chains, i);
         if (!hash_eq(&ours, &other)) {
             compare->high = height;
             compare->own.chain = ours;
@@ -164,7 +156,7 @@ static void take_proofs(struct ledger_compare *compare, const struct wire_ledger
 static void take_claim(struct ledger_compare *compare, const struct wire_ledger_heads *own,
                        const struct wire_ledger_heads *theirs)
 {
-    const struct hash ours = hash_at(own->chains, 0), shown = hash_at(theirs->chains, 0);
+    const struct hash ours = hashes_at(own->chains, 0), shown = hashes_at(theirs->chains, 0);
     const struct hash *proven = &compare->claim.chain;
 
     if (!hash_eq(&shown, proven) || hash_eq(&ours, proven))

@@ -167,7 +167,7 @@ static bool overlap(struct span first, struct span last, const struct id_range *
 {
     return entry_key_cmp(last, ids->first) >= 0 &&
            (entry_key_cmp(first, ids->last) <= 0 ||
-            (ids->is_prefix && entry_key_begins(first, ids->last)));
+            (ids->is_prefix && span_begins_with(first, ids->last)));
 }
 
 bool backlog_job_touches(const struct merge_job *job, const struct id_range *ids,

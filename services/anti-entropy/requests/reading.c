@@ -18,7 +18,7 @@ bool reading_wants(const struct reading *reading, struct span key)
 {
     struct wire_state_entry names;
 
-    return entry_key_begins(key, entry_key_span(&reading->prefix)) &&
+    return span_begins_with(key, entry_key_span(&reading->prefix)) &&
            entry_key_names(key, &names) > 0 &&
            (reading->kind.size == 0 || span_eq(names.kind, reading->kind));
 }

@@ -88,7 +88,7 @@ enum apm_err usage_list(struct reading *reading)
         reading->kind.size > 0)
         return explain(&reading->detail, APM_ERR_BAD_INPUT,
                        "usage is counted for a whole namespace: give no id, prefix or kind");
-    if (!entry_key_begins(entry_key_span(&cursor), entry_key_span(&reading->prefix)))
+    if (!span_begins_with(entry_key_span(&cursor), entry_key_span(&reading->prefix)))
         return explain(&reading->detail, APM_ERR_BAD_INPUT,
                        "after: is not the `next` of an earlier page");
     const struct span resumed =

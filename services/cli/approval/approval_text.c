@@ -77,11 +77,6 @@ static void put_word(struct span word, struct buf *text)
         put_quoted(word, text);
 }
 
-static struct span span_of_string(const json_t *string)
-{
-    return span_of(json_string_value(string), json_string_length(string));
-}
-
 char *approval_id_word(const json_t *approval)
 {
     struct buf word;
@@ -119,10 +114,10 @@ static bool put_argument(const json_t *word, struct buf *text)
     const size_t size = json_string_length(hex) / 2;
 
     if (json_is_string(word)) {
-        put_word(span_of_string(word), text);
+        put_word(json_span(word), text);
         return true;
     }
-    if (json_object_size(word) != 1 || !consists_of(span_of_string(hex), "0123456789abcdef"))
+    if (json_object_size(word) != 1 || !consists_of(json_span(hex), "0123456789abcdef"))
         return false;
     char *bytes = mem_new(size + 1, 1);
     bool is_read = hex_decode(json_string_value(hex), size, bytes);
@@ -168,7 +163,7 @@ static void put_scalar(const json_t *value, struct buf *text)
     if (dumped != NULL)
         (void)buf_text(text, dumped);
     else
-        put_quoted(span_of_string(value), text);
+        put_quoted(json_span(value), text);
     free(dumped);
 }
 
@@ -281,7 +276,7 @@ static void print_person(const char *lead, const json_t *person)
 
     buf_init(&quoted, TEXT_BYTES_MAX);
     if (reason != NULL)
-        put_quoted(span_of_string(reason), &quoted);
+        put_quoted(json_span(reason), &quoted);
     (void)printf("%-10s %s%s%s%s%s%s%s%s\n", lead, group, group[0] != 0 ? ": " : "",
                  key_label_of(person).text, json_flag(person, "revoked") ? " [revoked]" : "",
                  vote[0] != 0 ? " " : "", vote, reason != NULL ? ": " : "", buf_str(&quoted));

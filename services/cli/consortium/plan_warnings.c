@@ -11,11 +11,6 @@ struct share {
     uint64_t validators, t0_keys;
 };
 
-static uint32_t count(uint64_t bits)
-{
-    return (uint32_t)__builtin_popcountll(bits);
-}
-
 static struct share share_of(const struct electors *electors, const struct charter_member *member)
 {
     struct share share = {0, 0};
@@ -57,8 +52,8 @@ static void warn_of_unlisted(struct plan *plan, struct share listed)
 {
     const struct electors *electors = &plan->snapshot->electors;
     const uint32_t n = plan->charter->n_members > 0 ? plan->charter->n_members : 1;
-    const uint32_t n_validators = electors->n_validators - count(listed.validators);
-    const uint32_t n_keys = electors->t0.n - count(listed.t0_keys);
+    const uint32_t n_validators = electors->n_validators - count_bits(listed.validators);
+    const uint32_t n_keys = electors->t0.n - count_bits(listed.t0_keys);
 
     if (n_validators + n_keys == 0)
         return;
@@ -80,10 +75,10 @@ static void list_next_steps(struct plan *plan, struct share listed)
 {
     const struct electors *electors = &plan->snapshot->electors;
 
-    if (count(listed.t0_keys) < electors->t0.n)
+    if (count_bits(listed.t0_keys) < electors->t0.n)
         plan_say(plan->next_steps, "if an expelled member has a T0 key, list all others: apm2 "
                                    "governance replace-t0 --t0-key KEY... --threshold K");
-    if (count(listed.validators) < electors->n_validators)
+    if (count_bits(listed.validators) < electors->n_validators)
         plan_say(plan->next_steps,
                  "if an expelled member has a validator%s: apm2 consensus remove-validator --id ID",
                  electors->n_validators <= 4
@@ -99,14 +94,14 @@ static void warn_of_cluster(struct plan *plan)
     for (uint32_t i = 0; i < plan->charter->n_members; i++) {
         const struct charter_member *member = &plan->charter->members[i];
         const struct share share = share_of(&plan->snapshot->electors, member);
-        if (count(share.validators) < member->n_validators)
+        if (count_bits(share.validators) < member->n_validators)
             plan_say(plan->warnings,
                      "%s.validators: not all of these are validators of the cluster",
                      member->place);
-        if (count(share.t0_keys) < member->n_t0_keys)
+        if (count_bits(share.t0_keys) < member->n_t0_keys)
             plan_say(plan->warnings, "%s.t0_keys: not all of these are T0 keys of the cluster",
                      member->place);
-        warn_of_power(plan, member->name, count(share.validators), count(share.t0_keys));
+        warn_of_power(plan, member->name, count_bits(share.validators), count_bits(share.t0_keys));
         listed.validators |= share.validators;
         listed.t0_keys |= share.t0_keys;
     }

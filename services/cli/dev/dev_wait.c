@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/service/program.h"
 #include "services/cli/cluster/ask.h"
@@ -39,24 +40,19 @@ static void pause_a_little(void)
     (void)nanosleep(&pause, NULL);
 }
 
-static const char *text_of(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-    return text != NULL ? text : "";
-}
-
 static enum apm_err given_up(const struct cluster_node *node, const json_t *service,
                              struct command_error *error)
 {
     char path[CLUSTER_PATH_MAX + 64], tail[700];
-    (void)snprintf(path, sizeof(path), "%s/log/%.40s.log", node->dir, text_of(service, "service"));
+    (void)snprintf(path, sizeof(path), "%s/log/%.40s.log", node->dir,
+                   json_text(service, "service"));
     process_log_tail(path, 4, tail, sizeof(tail));
     (void)command_fail(error, APM_ERR_UNHEALTHY, "%s: %s is %s (%s); its log ends:\n%s", node->name,
-                       text_of(service, "service"), text_of(service, "state"),
-                       text_of(service, "last_exit"), tail);
-    if (service_found_damage(text_of(service, "service"), text_of(service, "last_exit")))
+                       json_text(service, "service"), json_text(service, "state"),
+                       json_text(service, "last_exit"), tail);
+    if (service_found_damage(json_text(service, "service"), json_text(service, "last_exit")))
         command_hint(error, "apm2 --node %s ledger repair", node->name);
-    else if (service_is_too_old(text_of(service, "last_exit")))
+    else if (service_is_too_old(json_text(service, "last_exit")))
         command_hint(error, SAY_INSTALL_NEWER);
     else
         command_hint(error, "apm2 dev logs %s; then apm2 dev restart %s", node->name, node->name);
@@ -66,8 +62,8 @@ static enum apm_err given_up(const struct cluster_node *node, const json_t *serv
 /* Another start will end like the last one. */
 static bool is_in_vain(const json_t *service)
 {
-    return strcmp(text_of(service, "state"), "waiting") == 0 &&
-           service_found_damage(text_of(service, "service"), text_of(service, "last_exit"));
+    return strcmp(json_text(service, "state"), "waiting") == 0 &&
+           service_found_damage(json_text(service, "service"), json_text(service, "last_exit"));
 }
 
 /* What the watcher sees of one node. */
@@ -76,16 +72,16 @@ static enum apm_err look_at_processes(const struct cluster_node *node, const jso
 {
     size_t i = 0;
     json_t *service = NULL;
-    bool is_stopped = strcmp(text_of(entry, "want"), "down") == 0;
+    bool is_stopped = strcmp(json_text(entry, "want"), "down") == 0;
     *sight = (struct node_sight){
         .is_wanted = !is_stopped, .is_stopped = is_stopped, .are_others_up = true};
     (void)snprintf(sight->word, sizeof(sight->word), "starting");
     json_array_foreach(json_object_get(entry, "services"), i, service)
     {
-        const char *state = text_of(service, "state");
+        const char *state = json_text(service, "state");
         if (strcmp(state, "failed") == 0 || strcmp(state, "fenced") == 0 || is_in_vain(service))
             return given_up(node, service, error);
-        if (strcmp(text_of(service, "service"), "consensus") == 0)
+        if (strcmp(json_text(service, "service"), "consensus") == 0)
             sight->is_up = strcmp(state, "up") == 0;
         else if (strcmp(state, "starting") == 0 || strcmp(state, "waiting") == 0 ||
                  strcmp(state, "hung") == 0)
@@ -114,8 +110,8 @@ static bool are_services_judged(const json_t *entry, const json_t *status)
 
     json_array_foreach(json_object_get(entry, "services"), i, service)
     {
-        const char *name = text_of(service, "service");
-        if (strcmp(text_of(service, "state"), "up") != 0)
+        const char *name = json_text(service, "service");
+        if (strcmp(json_text(service, "state"), "up") != 0)
             continue;
         enum node_service which = node_service_find(name);
         if (which == NODE_SERVICE_METRICS_EXPORTER)
@@ -135,7 +131,7 @@ static void look_at_health(const struct cluster_node *node, const json_t *entry,
     json_t *status = NULL;
     if (!sight->is_up || ask_one(node, &question, &status, &ignored) != APM_OK)
         return;
-    const char *health = text_of(status, "health");
+    const char *health = json_text(status, "health");
     sight->is_healthy = strcmp(health, "healthy") == 0;
     sight->are_others_up = sight->are_others_up && are_services_judged(entry, status);
     sight->n_active = (uint64_t)json_integer_value(json_object_get(status, "active_validators"));
@@ -146,7 +142,7 @@ static void look_at_health(const struct cluster_node *node, const json_t *entry,
                    (unsigned long long)sight->height,
                    sight->are_others_up ? "" : ", services starting");
     const json_t *reason = json_array_get(json_object_get(status, "reasons"), 0);
-    (void)snprintf(sight->why, sizeof(sight->why), "%s", text_of(reason, "text"));
+    (void)snprintf(sight->why, sizeof(sight->why), "%s", json_text(reason, "text"));
     json_decref(status);
 }
 
@@ -156,7 +152,7 @@ static bool is_listed(const json_t *validators, const char *id)
     json_t *row = NULL;
     json_array_foreach((json_t *)(uintptr_t)validators, i, row)
     {
-        if (strcmp(text_of(row, "id"), id) == 0)
+        if (strcmp(json_text(row, "id"), id) == 0)
             return true;
     }
     return false;
@@ -394,7 +390,7 @@ static bool are_down(const char *dir, const struct invocation *names)
         return true;
     json_array_foreach(json_object_get(state, "nodes"), i, node)
     {
-        if (is_named(names, text_of(node, "name")) && has_process(node))
+        if (is_named(names, json_text(node, "name")) && has_process(node))
             down = false;
     }
     json_decref(state);

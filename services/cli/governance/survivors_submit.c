@@ -39,9 +39,9 @@ static enum apm_err tell(const struct cluster_node *node, const struct recovery_
 {
     uint8_t *bytes = mem_new(1, EPOCH_PROOF_BYTES_MAX);
     size_t size = epoch_proof_encode(&plan->proof, bytes, EPOCH_PROOF_BYTES_MAX);
-    json_t *body = NULL, *args = json_pack("{s:o, s:o, s:b}", "proof",
-                                           succession_proof_json(span_of(bytes, size)), "cards",
-                                           cards, "more", more);
+    json_t *body = NULL,
+           *args = json_pack("{s:o, s:o, s:b}", "proof", json_of_span_hex(span_of(bytes, size)),
+                             "cards", cards, "more", more);
     const struct question question = {.verb = "recover", .args = args, .timeout_ms = ASK_MS};
     enum apm_err err = ask_one(node, &question, &body, error);
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/file.h"
 #include "common/pure/base/hash.h"
 
@@ -74,13 +75,6 @@ static bool save(const struct grant_place *place, json_t *grants)
     return is_written;
 }
 
-static const char *text_of(const json_t *grant, const char *name)
-{
-    const char *text = json_string_value(json_object_get(grant, name));
-
-    return text != NULL ? text : "";
-}
-
 /* Scripts and terminals have a session each. */
 static bool is_of_session(const json_t *grant)
 {
@@ -107,10 +101,10 @@ static enum grant_match choose(const json_t *grants, char ret_id[GRANT_ID_BYTES]
             continue;
         if (newest == NULL)
             newest = grant;
-        else if (strcmp(text_of(grant, "holder"), text_of(newest, "holder")) != 0)
+        else if (strcmp(json_text(grant, "holder"), json_text(newest, "holder")) != 0)
             return GRANT_UNCLEAR;
     }
-    const char *id = text_of(newest, "lease_id");
+    const char *id = json_text(newest, "lease_id");
     if (!hex_decode(id, sizeof(bytes), bytes))
         return GRANT_UNKNOWN;
     memcpy(ret_id, id, GRANT_ID_BYTES);
@@ -131,7 +125,7 @@ static bool take_out(json_t *grants, const char *id)
     size_t n = json_array_size(grants);
 
     for (size_t i = n; i > 0; i--)
-        if (strcmp(text_of(json_array_get(grants, i - 1), "lease_id"), id) == 0)
+        if (strcmp(json_text(json_array_get(grants, i - 1), "lease_id"), id) == 0)
             (void)json_array_remove(grants, i - 1);
     return json_array_size(grants) < n;
 }

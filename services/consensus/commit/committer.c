@@ -12,20 +12,12 @@
 
 /* ---- blocks and their bodies ---- */
 
-static struct hash id_at(struct span ids, uint32_t i)
-{
-    struct hash id;
-
-    memcpy(&id, ids.data + i * sizeof(id), sizeof(id));
-    return id;
-}
-
 /* Takes a reference to every body before the mempool lets go of it. */
 static void keep_bodies(struct committer *committer, struct commit_entry *entry)
 {
     entry->bodies = mem_new(entry->n_bundles + 1, sizeof(struct body *));
     for (uint32_t i = 0; i < entry->n_bundles; i++) {
-        struct hash id = id_at(entry->ids, i);
+        struct hash id = hashes_at(entry->ids, i);
         struct body *body = mempool_body(committer->mempool, &id);
         if (body != NULL)
             entry->bodies[i] = body_ref(body);
@@ -143,7 +135,7 @@ void commit_fill(struct committer *committer, const struct staged_block *staged)
         return;
     for (uint32_t i = 0; i < entry->n_bundles && blobs_next(bundles, &cursor, &bytes); i++) {
         struct bundle_view view;
-        struct hash id = id_at(entry->ids, i);
+        struct hash id = hashes_at(entry->ids, i);
         if (entry->bodies[i] != NULL ||
             bundle_parse(bytes, &committer->roster->genesis->chain, &view) != BUNDLE_OK ||
             !hash_eq(&view.id, &id))
@@ -157,7 +149,7 @@ void commit_take(struct committer *committer, const struct hash *bundle, struct 
     for (uint32_t i = 0; i < committer->log->n; i++) {
         struct commit_entry *entry = commit_log_at(committer->log, i);
         for (uint32_t j = 0; j < entry->n_bundles && entry->n_missing > 0; j++) {
-            struct hash id = id_at(entry->ids, j);
+            struct hash id = hashes_at(entry->ids, j);
             if (entry->bodies[j] == NULL && hash_eq(&id, bundle))
                 put_body(committer, entry, j, bytes);
         }

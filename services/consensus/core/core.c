@@ -164,11 +164,6 @@ static void sign_completed(struct core *core, const struct intent *intent, const
     }
 }
 
-static uint64_t max_u64(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static void on_persisted(struct core *core, const struct input *input)
 {
     MUST(core->n_persists > 0 && core->persists[0].token == input->persisted.token);
@@ -369,11 +364,6 @@ void core_step(struct core *core, const struct input *input, struct actions *ret
     emit_persist(core);
     core->out = NULL;
     MUST(term_cmp(core->cur, before) >= 0); /* I9 */
-}
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
 }
 
 static uint64_t first_due_ms(const struct core *core, uint64_t heartbeat_due_ms)

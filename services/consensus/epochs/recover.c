@@ -16,13 +16,6 @@
 /* The other validators need a few seconds to hear of it. */
 #define BEGIN_MS 15000u
 
-static enum apm_err refuse(struct buf *ret_body, enum apm_err err, const char *text,
-                           const char *next)
-{
-    admin_error_body(ret_body, text, next);
-    return err;
-}
-
 static enum apm_err check_signatures(const struct epochs *epochs, const struct epoch_proof *proof,
                                      struct buf *ret_body)
 {
@@ -35,7 +28,8 @@ static enum apm_err check_signatures(const struct epochs *epochs, const struct e
                    verdict == CERT_NO_QUORUM     ? "too few T0 keys have signed it"
                    : verdict == CERT_WRONG_EPOCH ? "a later epoch is in force here already"
                                                  : cert_verdict_text(verdict));
-    return refuse(ret_body, APM_ERR_DENIED, text, "apm2 governance show FILE says what is missing");
+    return admin_refuse(ret_body, APM_ERR_DENIED, text,
+                        "apm2 governance show FILE says what is missing");
 }
 
 /* A node that has entered an epoch never signs in an earlier one again, so it must not enter one
@@ -46,21 +40,23 @@ static enum apm_err check_terms(const struct epochs *epochs, const struct epoch_
     uint64_t expires_at_ms = recovery_expires_at_ms(&proof->recovery), rules = proof->next.rules;
 
     if (expires_at_ms == 0 || rules < RULES_RECOVERY)
-        return refuse(ret_body, APM_ERR_REJECTED,
-                      "the recovery has no expiry, because an older version of apm2 made it",
-                      MAKE_ANOTHER);
+        return admin_refuse(ret_body, APM_ERR_REJECTED,
+                            "the recovery has no expiry, because an older version of apm2 made it",
+                            MAKE_ANOTHER);
     if (driver_now_ms(epochs->driver) + BEGIN_MS >= expires_at_ms)
-        return refuse(ret_body, APM_ERR_REJECTED,
-                      "the recovery has expired, or is too close to that for a block to commit",
-                      MAKE_ANOTHER);
+        return admin_refuse(
+            ret_body, APM_ERR_REJECTED,
+            "the recovery has expired, or is too close to that for a block to commit",
+            MAKE_ANOTHER);
     if (rules > rules_known)
-        return refuse(ret_body, APM_ERR_PROGRAM_TOO_OLD,
-                      "the recovery names rules that this node's program does not know",
-                      "install the newer version of APM2");
+        return admin_refuse(ret_body, APM_ERR_PROGRAM_TOO_OLD,
+                            "the recovery names rules that this node's program does not know",
+                            "install the newer version of APM2");
     if (rules < core_set(epochs->driver->core)->rules || proof->next.n > MEMBERS_MAX)
-        return refuse(ret_body, APM_ERR_REJECTED,
-                      "the recovery names older rules than those in force, or too many validators",
-                      MAKE_ANOTHER);
+        return admin_refuse(
+            ret_body, APM_ERR_REJECTED,
+            "the recovery names older rules than those in force, or too many validators",
+            MAKE_ANOTHER);
     return APM_OK;
 }
 
@@ -77,18 +73,19 @@ static enum apm_err check_place(const struct epochs *epochs, const struct epoch_
         (void)snprintf(text, sizeof(text),
                        "the recovery begins at height %llu, but this node has committed up to %llu",
                        (unsigned long long)recovery->height, (unsigned long long)tip->height);
-        return refuse(ret_body, APM_ERR_REJECTED, text, MAKE_ANOTHER);
+        return admin_refuse(ret_body, APM_ERR_REJECTED, text, MAKE_ANOTHER);
     }
     if (recovery->height > tip->height)
         return APM_OK; /* it has to catch up first, and follows then */
     if (!hash_eq(&recovery->block, &tip->block))
-        return refuse(ret_body, APM_ERR_REJECTED, "this node has committed another block there",
-                      NULL);
+        return admin_refuse(ret_body, APM_ERR_REJECTED,
+                            "this node has committed another block there", NULL);
     if (replica_height(epochs->replica) != tip->height)
-        return refuse(ret_body, APM_ERR_BUSY, "the last block is not executed yet", "try again");
+        return admin_refuse(ret_body, APM_ERR_BUSY, "the last block is not executed yet",
+                            "try again");
     if (!hash_eq(&recovery->state_root, &root))
-        return refuse(ret_body, APM_ERR_REJECTED,
-                      "the recovery names another state than that block has", NULL);
+        return admin_refuse(ret_body, APM_ERR_REJECTED,
+                            "the recovery names another state than that block has", NULL);
     return APM_OK;
 }
 
@@ -100,12 +97,12 @@ static enum apm_err keep_cards(struct epochs *epochs, const struct members *next
 
     for (size_t i = 0; i < json_array_size(cards); i++) {
         if (card_from_json(json_array_get(cards, i), &card, &ignored) != APM_OK)
-            return refuse(ret_body, APM_ERR_BAD_INPUT, "cards: one is malformed", NULL);
+            return admin_refuse(ret_body, APM_ERR_BAD_INPUT, "cards: one is malformed", NULL);
         uint32_t at = members_pin(next, &card.key, &card.instance);
         if (at == next->n || !card_is_of_member(&card, &next->list[at]) || !card_verify(&card))
-            return refuse(ret_body, APM_ERR_REJECTED,
-                          "a card is not signed by a validator that the recovery names",
-                          MAKE_ANOTHER);
+            return admin_refuse(ret_body, APM_ERR_REJECTED,
+                                "a card is not signed by a validator that the recovery names",
+                                MAKE_ANOTHER);
         kept_cards_put(epochs, &card);
     }
     return APM_OK;
@@ -118,9 +115,9 @@ static enum apm_err follow(struct epochs *epochs, const struct epoch_proof *proo
 
     for (uint32_t i = 0; i < proof->next.n; i++)
         if (kept_cards_find(epochs, &proof->next.list[i]) == NULL)
-            return refuse(ret_body, APM_ERR_BAD_INPUT,
-                          "the card of a validator that the recovery names is missing",
-                          MAKE_ANOTHER);
+            return admin_refuse(ret_body, APM_ERR_BAD_INPUT,
+                                "the card of a validator that the recovery names is missing",
+                                MAKE_ANOTHER);
     LOG_WARN("recovery", F_U64("height", proof->recovery.height),
              F_U64("epoch", proof->recovery.epoch), F_U64("validators", proof->next.n),
              F_STR("meaning", "T0 decided who goes on, and from which block"));
@@ -137,9 +134,11 @@ enum apm_err query_recover(struct epochs *epochs, struct query_args *args, struc
     enum apm_err err = APM_OK;
 
     if (epochs->driver->phase != NODE_RUNNING)
-        err = refuse(ret_body, APM_ERR_BUSY, "this node is not running consensus yet", "try again");
+        err = admin_refuse(ret_body, APM_ERR_BUSY, "this node is not running consensus yet",
+                           "try again");
     else if (!recovery_read(json_object_get(given, "proof"), proof))
-        err = refuse(ret_body, APM_ERR_BAD_INPUT, "proof: a signed recovery in hex expected", NULL);
+        err = admin_refuse(ret_body, APM_ERR_BAD_INPUT, "proof: a signed recovery in hex expected",
+                           NULL);
     if (err == APM_OK)
         err = check_signatures(epochs, proof, ret_body);
     if (err == APM_OK)

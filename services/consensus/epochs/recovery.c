@@ -79,8 +79,7 @@ json_t *recovery_json(const struct epochs *epochs)
 {
     const struct kept_proof *own = recovery_last(epochs);
 
-    return recovery_has_begun(epochs) ? succession_proof_json(span_of(own->bytes, own->size))
-                                      : NULL;
+    return recovery_has_begun(epochs) ? json_of_span_hex(span_of(own->bytes, own->size)) : NULL;
 }
 
 static bool is_followed(const struct kept_proof *own, const struct recovery *recovery)

@@ -73,7 +73,7 @@ enum apm_err query_epochs(struct epochs *epochs, struct query_args *args, struct
         const struct kept_proof *kept = &epochs->proofs[i];
         if (kept->epoch <= after || json_array_size(proofs) == SUCCESSION_PROOFS_MAX)
             continue;
-        json_array_append_new(proofs, succession_proof_json(span_of(kept->bytes, kept->size)));
+        json_array_append_new(proofs, json_of_span_hex(span_of(kept->bytes, kept->size)));
         last = kept->epoch;
     }
     cards =
@@ -128,7 +128,7 @@ static bool ask(struct epochs *epochs)
     uint8_t card[CARD_BYTES_MAX];
     size_t size = card_to_record(&epochs->roster->card, card);
     json_t *question = json_pack("{s:I, s:o}", "after", (json_int_t)newest_epoch(epochs), "card",
-                                 succession_proof_json(span_of(card, size)));
+                                 json_of_span_hex(span_of(card, size)));
 
     add_recovery(epochs, question);
     return send(epochs, ASKED, "epochs", question);
@@ -143,7 +143,7 @@ static void tell(struct epochs *epochs, uint64_t after)
         const struct kept_proof *kept = &epochs->proofs[i];
         if (kept->epoch <= after)
             continue;
-        json_t *proof = succession_proof_json(span_of(kept->bytes, kept->size));
+        json_t *proof = json_of_span_hex(span_of(kept->bytes, kept->size));
         if (!send(epochs, TOLD, "learn", json_pack("{s:[o]}", "proofs", proof)))
             return;
         n++;

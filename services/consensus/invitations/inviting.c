@@ -17,16 +17,10 @@
 
 #define RETRY_MS 2000u
 
-static enum apm_err refuse(struct buf *ret_body, enum apm_err err, const char *message,
-                           const char *hint)
-{
-    admin_error_body(ret_body, message, hint);
-    return err;
-}
-
 static enum apm_err refuse_until_ready(struct buf *ret_body)
 {
-    return refuse(ret_body, APM_ERR_BUSY, "this node is not running consensus yet", "try again");
+    return admin_refuse(ret_body, APM_ERR_BUSY, "this node is not running consensus yet",
+                        "try again");
 }
 
 /* ---- the operator's side ---- */
@@ -81,18 +75,20 @@ static enum apm_err invite(struct inviter *inviter, const char *id, uint64_t ttl
     struct hash secret;
 
     if (ttl_ms == 0 || ttl_ms > INVITATION_LIFE_MAX_MS)
-        return refuse(ret_body, APM_ERR_BAD_INPUT, "an invitation lives 24 hours at most", NULL);
+        return admin_refuse(ret_body, APM_ERR_BAD_INPUT, "an invitation lives 24 hours at most",
+                            NULL);
     if (inviter->roster->self >= inviter->roster->members->n)
-        return refuse(ret_body, APM_ERR_REJECTED, "this node is no validator: it can invite nobody",
-                      "type it on the host of a validator");
+        return admin_refuse(ret_body, APM_ERR_REJECTED,
+                            "this node is no validator: it can invite nobody",
+                            "type it on the host of a validator");
     if (is_known_id(inviter, id))
-        return refuse(ret_body, APM_ERR_BAD_INPUT, "a validator has this id already",
-                      "choose another --id, or remove that one first");
+        return admin_refuse(ret_body, APM_ERR_BAD_INPUT, "a validator has this id already",
+                            "choose another --id, or remove that one first");
     json_t *earlier = earlier_json(inviter, id);
     enum apm_err err = invitations_add(&inviter->invitations, id, life, &secret, &detail);
     if (err != APM_OK) {
         json_decref(earlier);
-        return refuse(ret_body, err, detail.text, NULL);
+        return admin_refuse(ret_body, err, detail.text, NULL);
     }
     LOG_INFO("invited", F_STR("id", id), F_U64("ttl_ms", ttl_ms));
     json_t *body = invitation_json(inviter, &secret, life.now_ms + ttl_ms);
@@ -106,9 +102,10 @@ static enum apm_err revoke_invitation(struct inviter *inviter, const char *id, s
     enum apm_err err =
         invitations_revoke(&inviter->invitations, id, driver_now_ms(inviter->driver), &detail);
     if (err != APM_OK)
-        return refuse(ret_body, err, detail.text,
-                      "it is revoked on the node that gave it; what was asked with it is withdrawn "
-                      "with `apm2 governance withdraw`");
+        return admin_refuse(
+            ret_body, err, detail.text,
+            "it is revoked on the node that gave it; what was asked with it is withdrawn "
+            "with `apm2 governance withdraw`");
     LOG_INFO("invitation_revoked", F_STR("id", id));
     return admin_body(json_pack("{s:b}", "revoked", 1), ret_body);
 }
@@ -120,8 +117,8 @@ enum apm_err query_invite(struct inviter *inviter, struct query_args *args, stru
     if (inviter->driver->phase != NODE_RUNNING)
         return refuse_until_ready(ret_body);
     if (!query_text(args, "id", id) || !card_id_is_valid(id))
-        return refuse(ret_body, APM_ERR_BAD_INPUT,
-                      "id: use letters, digits, '.', '_' and '-', 64 at most", NULL);
+        return admin_refuse(ret_body, APM_ERR_BAD_INPUT,
+                            "id: use letters, digits, '.', '_' and '-', 64 at most", NULL);
     return query_flag(args, "revoke")
                ? revoke_invitation(inviter, id, ret_body)
                : invite(inviter, id, query_u64(args, "ttl_ms", INVITATION_LIFE_MAX_MS), ret_body);
@@ -155,8 +152,8 @@ enum apm_err query_invited(struct inviter *inviter, struct query_args *args, str
     enum apm_err err = json_read_file(conf_str(inviter->env->conf, SETTING_genesis), JSON_BYTES_MAX,
                                       &genesis, &detail);
     if (err != APM_OK)
-        return refuse(ret_body, err, "the genesis file cannot be sent",
-                      "copy it from another node by hand");
+        return admin_refuse(ret_body, err, "the genesis file cannot be sent",
+                            "copy it from another node by hand");
     return admin_body(json_pack("{s:o}", "genesis", genesis), ret_body);
 }
 
@@ -203,7 +200,7 @@ static enum apm_err take_card(struct inviter *inviter, struct invitation *invita
         enum outcome outcome = authority_judge_card(replica_authority(inviter->replica),
                                                     span_of(record, card_to_record(card, record)));
         if (outcome != OUTCOME_APPLIED)
-            return refuse(
+            return admin_refuse(
                 ret_body, APM_ERR_REJECTED, outcome_text((uint8_t)outcome),
                 outcome == OUTCOME_VALIDATOR_KEY_USED
                     ? "on the new host, stop the node and move the files of its key away; "
@@ -214,7 +211,7 @@ static enum apm_err take_card(struct inviter *inviter, struct invitation *invita
                                          driver_next_block_ms(inviter->driver), &detail);
     if (err != APM_OK) {
         LOG_WARN("join_refused", F_STR("id", card->id), F_STR("detail", detail.text));
-        return refuse(
+        return admin_refuse(
             ret_body, err, detail.text,
             "ask for another invitation; T0 sees the key of each card before it approves");
     }
@@ -247,7 +244,7 @@ enum apm_err query_join(struct inviter *inviter, struct query_args *args, struct
         return APM_ERR_DENIED;
     enum apm_err err = read_card(args, &card, &detail);
     if (err != APM_OK)
-        return refuse(ret_body, err, detail.text, "`apm2 consensus keygen` makes a card");
+        return admin_refuse(ret_body, err, detail.text, "`apm2 consensus keygen` makes a card");
     err = take_card(inviter, invitation, &card, ret_body);
     if (err != APM_OK)
         return err;
@@ -271,7 +268,7 @@ enum apm_err query_judge_card(const struct inviter *inviter, struct query_args *
 
     enum apm_err err = read_card(args, &card, &detail);
     if (err != APM_OK)
-        return refuse(ret_body, err, detail.text, NULL);
+        return admin_refuse(ret_body, err, detail.text, NULL);
     const struct span bytes = span_of(record, card_to_record(&card, record));
     enum outcome outcome = authority_judge_card(replica_authority(inviter->replica), bytes);
     return admin_body(json_pack("{s:i}", "outcome", (int)outcome), ret_body);

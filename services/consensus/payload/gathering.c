@@ -1,9 +1,6 @@
 #include "services/consensus/payload/gathering.h"
 
-static uint64_t lower(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
+#include "common/pure/base/ids.h"
 
 void gathering_begin(struct gathering *gathering, const struct gathering_block *block)
 {
@@ -23,7 +20,7 @@ static void note_certified(struct gathering *gathering, uint64_t now_ms)
 
     gathering->is_certified = true;
     gathering->until_ms = now_ms + (gathering->is_long ? gathering->block.long_wait_max_ms
-                                                       : lower(worked_ms, GATHERING_MAX_MS));
+                                                       : min_u64(worked_ms, GATHERING_MAX_MS));
 }
 
 static void note_committed(struct gathering *gathering, uint64_t now_ms)
@@ -33,7 +30,7 @@ static void note_committed(struct gathering *gathering, uint64_t now_ms)
     gathering->is_committed = true;
     if (gathering->is_long)
         gathering->until_ms =
-            lower(gathering->until_ms, now_ms + GATHERING_LONG_TIMES * (took_ms + 1));
+            min_u64(gathering->until_ms, now_ms + GATHERING_LONG_TIMES * (took_ms + 1));
 }
 
 /* Requests that arrive at their own pace also reach any number in the end. But they keep arriving

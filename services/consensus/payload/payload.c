@@ -14,19 +14,6 @@
 #define ASK_PAUSE_MS 200u
 #define ASK_DOUBLINGS_MAX 4u
 
-static uint64_t lower(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static struct hash id_at(struct span ids, uint32_t i)
-{
-    struct hash id;
-
-    memcpy(&id, ids.data + i * sizeof(id), sizeof(id));
-    return id;
-}
-
 /* ---- what may stand in a block (VOTE 4) ---- */
 
 /* The mempool has the costs of the newest rules. Those of older rules are never higher, so they are
@@ -39,7 +26,7 @@ static bool fits_older_costs(const struct payloads *payloads, const struct poole
     if (block->header.rules_version >= rules_known)
         return false;
     for (uint32_t i = 0; i < block->n_bundles; i++) {
-        struct hash id = id_at(block->ids, i);
+        struct hash id = hashes_at(block->ids, i);
         struct mempool_item item;
         struct bundle_view bundle;
         MUST(mempool_look(payloads->mempool, &id, &item));
@@ -62,7 +49,7 @@ static bool is_legal(const struct payloads *payloads, const struct pooled_block 
     uint32_t n_config = 0;
 
     for (uint32_t i = 0; i < block->n_bundles; i++) {
-        struct hash id = id_at(block->ids, i);
+        struct hash id = hashes_at(block->ids, i);
         struct mempool_item item;
         if (!mempool_look(payloads->mempool, &id, &item) ||
             !bundle_may_stand_at(item.expiry_height, block->header.height,
@@ -202,7 +189,7 @@ void payload_on_offer(struct payloads *payloads, uint32_t from, struct span ids)
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < ids.size / sizeof(struct hash); i++) {
-        struct hash id = id_at(ids, i);
+        struct hash id = hashes_at(ids, i);
         mempool_note_holder(payloads->mempool, &id, from);
         if (lacks(payloads, &id) && body_requests_take(&payloads->requests, &id, &offerer, now_ms))
             wanted[n++] = id;
@@ -218,7 +205,7 @@ void payload_on_sent(struct payloads *payloads, uint32_t from, struct span ids)
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < ids.size / sizeof(struct hash); i++) {
-        lost[n] = id_at(ids, i);
+        lost[n] = hashes_at(ids, i);
         n += lacks(payloads, &lost[n]);
     }
     const struct wire_bundles_lost message = {span_of(lost, n * sizeof(struct hash))};
@@ -251,7 +238,7 @@ static void ask_for_bodies(struct payloads *payloads, struct pooled_block *block
     if (n == 0)
         return;
     ask(payloads, whom_to_ask(payloads, block), ids, n);
-    block->ask_ms = now_ms + (ASK_PAUSE_MS << lower(block->n_asks, ASK_DOUBLINGS_MAX));
+    block->ask_ms = now_ms + (ASK_PAUSE_MS << min_u64(block->n_asks, ASK_DOUBLINGS_MAX));
     block->n_asks++;
 }
 
@@ -311,11 +298,11 @@ void payload_build(struct payloads *payloads, const struct action *action)
     uint64_t cost = block_size_next(&payloads->built, rtt_ms, now_ms);
     struct mempool_budget budget = {
         .bundles_max =
-            (uint32_t)lower(conf_u64(conf, SETTING_block_bundles), parameters->block_bundles_max),
+            (uint32_t)min_u64(conf_u64(conf, SETTING_block_bundles), parameters->block_bundles_max),
         .bytes_max =
-            lower(lower(conf_bytes(conf, SETTING_block_bytes), parameters->block_bytes_max),
-                  block_size_bytes(cost)),
-        .cost_max = lower(cost, parameters->block_cost_max),
+            min_u64(min_u64(conf_bytes(conf, SETTING_block_bytes), parameters->block_bytes_max),
+                    block_size_bytes(cost)),
+        .cost_max = min_u64(cost, parameters->block_cost_max),
         .height = action->build.height,
         .patience = blocks_to_hold_all(payloads), /* half of what TIMER 3 allows */
     };

@@ -9,11 +9,6 @@
 #define PATH_BYTES 1100u
 #define FILE_BYTES_MAX (4u * KIB)
 
-static uint64_t bit(uint32_t validator)
-{
-    return UINT64_C(1) << validator;
-}
-
 /* VALIDATOR_NONE: no other validator has this record. */
 static uint32_t place_of(const struct ignored *ignored, const struct hash *instance)
 {
@@ -120,7 +115,7 @@ static uint64_t find_listed(const struct ignored *ignored)
     for (uint32_t i = 0; i < ignored->n; i++) {
         uint32_t place = place_of(ignored, &ignored->list[i].instance);
         if (place != VALIDATOR_NONE && is_open(ignored, ignored->list[i].until_ms))
-            listed |= bit(place);
+            listed |= bit_u64(place);
     }
     return listed;
 }
@@ -134,7 +129,7 @@ static bool can_do_without(const struct ignored *ignored, uint64_t listed, uint6
 
     for (uint32_t i = 0; i < ignored->roster->members->n; i++)
         n_working +=
-            (listed & bit(i)) == 0 &&
+            (listed & bit_u64(i)) == 0 &&
             (i == ignored->roster->self || peers_is_heard(ignored->peers, i, now_ms)) &&
             now_ms < ignored->peers->watch.peers[i].worked_ms + peers_idle_ms(ignored->peers);
     return !is_stalled && n_working >= quorum_size(ignored->roster->members->n);
@@ -164,7 +159,7 @@ void ignored_turn(struct ignored *ignored, uint64_t now_ms)
     }
     ignored->now = now;
     if (ignored->driver->view.leader < VALIDATORS_MAX &&
-        (now & bit(ignored->driver->view.leader)) != 0)
+        (now & bit_u64(ignored->driver->view.leader)) != 0)
         ask_for_handoff(ignored);
 }
 
@@ -173,5 +168,5 @@ bool ignored_drops(const struct ignored *ignored, uint32_t from, enum wire_id id
     bool takes_part = id == WIRE_proposal || id == WIRE_vote || id == WIRE_commit_vote ||
                       id == WIRE_timeout || id == WIRE_transfer;
 
-    return takes_part && from < VALIDATORS_MAX && (ignored->now & bit(from)) != 0;
+    return takes_part && from < VALIDATORS_MAX && (ignored->now & bit_u64(from)) != 0;
 }

@@ -1,4 +1,5 @@
 /* What operators ask of pruning, and what they are told about it. */
+#include "common/platform/json/json_field.h"
 #include "services/consensus/pruning/pruner.h"
 
 #include <stdio.h>
@@ -22,11 +23,6 @@ static const char *const limit_names[PRUNE_LIMITS] = {
     [PRUNE_BY_MIN_AGE] = "ledger_min_age",
     [PRUNE_BY_STATE] = "certified_state",
 };
-
-static void set_u64(json_t *json, const char *name, uint64_t value)
-{
-    json_object_set_new(json, name, json_integer((json_int_t)value));
-}
 
 static const char *remedy_of(const struct pruner *pruner, const struct ledger_error *error)
 {
@@ -97,8 +93,8 @@ json_t *pruner_json(const struct pruner *pruner)
 
     if (json == NULL) /* the path is no UTF-8 */
         json = json_object();
-    set_u64(json, "floor", store_floor(pruner->store)->height);
-    set_u64(json, "floor_time_ms", store_floor(pruner->store)->time_ms);
+    json_set_u64(json, "floor", store_floor(pruner->store)->height);
+    json_set_u64(json, "floor_time_ms", store_floor(pruner->store)->time_ms);
     for (uint32_t i = 0; i < pruner->roster->members->n; i++)
         if ((keepers >> i & 1) != 0)
             json_array_append_new(names, json_string(roster_name_of(pruner->roster, i)));
@@ -167,13 +163,6 @@ uint32_t pruner_notices(const struct pruner *pruner, struct prune_notice out[PRU
 
 /* ---- apm2 ledger prune ---- */
 
-static enum apm_err refuse(struct buf *body, enum apm_err err, const char *message,
-                           const char *hint)
-{
-    admin_error_body(body, message, hint);
-    return err;
-}
-
 static enum apm_err refuse_down(const struct pruner *pruner, struct buf *body)
 {
     const bool is_full =
@@ -183,7 +172,7 @@ static enum apm_err refuse_down(const struct pruner *pruner, struct buf *body)
     (void)snprintf(text, sizeof(text), "this node's database %s: %s",
                    is_full ? "has a full disk, and needs some room first" : "does not answer",
                    store_detail(pruner->store));
-    return refuse(body, APM_ERR_DB_UNREACHABLE, text, is_full ? ROOM_COMMAND : "apm2 doctor");
+    return admin_refuse(body, APM_ERR_DB_UNREACHABLE, text, is_full ? ROOM_COMMAND : "apm2 doctor");
 }
 
 static enum apm_err refuse_failed(const struct pruner *pruner, struct buf *body)
@@ -195,23 +184,23 @@ static enum apm_err refuse_failed(const struct pruner *pruner, struct buf *body)
     if (pruner->driver->phase == NODE_LOADING) {
         (void)snprintf(text, sizeof(text), "this node cannot release its disk reserve: %s",
                        asked->error.message);
-        return refuse(body, APM_ERR_DB_UNREACHABLE, text, ROOM_COMMAND);
+        return admin_refuse(body, APM_ERR_DB_UNREACHABLE, text, ROOM_COMMAND);
     }
     (void)snprintf(text, sizeof(text), "pruning has stopped at block %llu: %s",
                    (unsigned long long)asked->floor, asked->error.message);
-    return refuse(body, asked->error.err, text, remedy_of(pruner, &asked->error));
+    return admin_refuse(body, asked->error.err, text, remedy_of(pruner, &asked->error));
 }
 
 static enum apm_err start(struct pruner *pruner, struct query_args *args, struct buf *ret_body)
 {
     if (pruner->keeps_all)
-        return refuse(ret_body, APM_ERR_REJECTED,
-                      "nothing can be freed: this node's ledger_retention is all",
-                      "set ledger_retention to a time such as 30d or a size such as 50GiB in the "
-                      "node's settings, and reload it");
+        return admin_refuse(
+            ret_body, APM_ERR_REJECTED, "nothing can be freed: this node's ledger_retention is all",
+            "set ledger_retention to a time such as 30d or a size such as 50GiB in the "
+            "node's settings, and reload it");
     if (pruner->driver->phase != NODE_LOADING && !pruner_has_rules(pruner))
-        return refuse(ret_body, APM_ERR_REJECTED, "nothing can be freed: " RULES_TEXT,
-                      "upgrade all validators, then: " RULES_COMMAND);
+        return admin_refuse(ret_body, APM_ERR_REJECTED, "nothing can be freed: " RULES_TEXT,
+                            "upgrade all validators, then: " RULES_COMMAND);
     if (!store_is_up(pruner->store) && !store_is_full(pruner->store) &&
         clock_mono_ms() >= pruner->reconnect_ms)
         return refuse_down(pruner, ret_body);
@@ -228,8 +217,8 @@ static json_t *progress_json(const struct pruner *pruner)
     json_t *json = json_pack("{s:s}", "step", step_of(pruner));
 
     if (pruner->job != NULL) {
-        set_u64(json, "height", pruner->job->progress.height);
-        set_u64(json, "goal", pruner->job->progress.goal);
+        json_set_u64(json, "height", pruner->job->progress.height);
+        json_set_u64(json, "goal", pruner->job->progress.goal);
     }
     return json;
 }
@@ -244,17 +233,17 @@ static json_t *result_json(const struct pruner *pruner)
 
     json_object_set_new(json, "is_disk_full",
                         json_boolean(pass->is_urgent && pass->floor == pass->floor_before));
-    set_u64(json, "floor_before", pass->floor_before);
-    set_u64(json, "floor", pass->floor);
-    set_u64(json, "height", pruner->log->recorded_height);
-    set_u64(json, "freed_bytes", pass->swept.bytes);
-    set_u64(json, "file_bytes_before", pass->swept.file_bytes_before);
-    set_u64(json, "file_bytes", pass->swept.file_bytes_after);
-    set_u64(json, "archive_files", pass->n_files);
-    set_u64(json, "min_blocks", conf_u64(conf, SETTING_ledger_min_blocks));
-    set_u64(json, "min_age_ms", conf_ms(conf, SETTING_ledger_min_age));
-    set_u64(json, "certified_height", pruner_certified_height(pruner));
-    set_u64(json, "state_interval", conf_u64(conf, SETTING_state_interval));
+    json_set_u64(json, "floor_before", pass->floor_before);
+    json_set_u64(json, "floor", pass->floor);
+    json_set_u64(json, "height", pruner->log->recorded_height);
+    json_set_u64(json, "freed_bytes", pass->swept.bytes);
+    json_set_u64(json, "file_bytes_before", pass->swept.file_bytes_before);
+    json_set_u64(json, "file_bytes", pass->swept.file_bytes_after);
+    json_set_u64(json, "archive_files", pass->n_files);
+    json_set_u64(json, "min_blocks", conf_u64(conf, SETTING_ledger_min_blocks));
+    json_set_u64(json, "min_age_ms", conf_ms(conf, SETTING_ledger_min_age));
+    json_set_u64(json, "certified_height", pruner_certified_height(pruner));
+    json_set_u64(json, "state_interval", conf_u64(conf, SETTING_state_interval));
     return json;
 }
 
@@ -271,9 +260,9 @@ enum apm_err query_prune(struct pruner *pruner, struct query_args *args, struct 
     if (number == 0)
         return start(pruner, args, ret_body);
     if (asked->number < number && !pruner->is_asked && !pruner->pass.is_asked)
-        return refuse(ret_body, APM_ERR_FAILED,
-                      "the node's consensus was restarted; it goes on pruning by itself",
-                      "apm2 ledger prune");
+        return admin_refuse(ret_body, APM_ERR_FAILED,
+                            "the node's consensus was restarted; it goes on pruning by itself",
+                            "apm2 ledger prune");
     if (asked->number < number)
         return admin_body(json_pack("{s:o}", "progress", progress_json(pruner)), ret_body);
     if (asked->error.err == APM_OK)
@@ -297,8 +286,8 @@ enum apm_err query_refill(struct pruner *pruner, struct query_args *args, struct
     }
     json_t *body = json_pack("{s:b}", "is_working", refill->is_asked);
     json_object_set_new(body, "trouble", json_string(refill->trouble.message));
-    set_u64(body, "floor", store_floor(pruner->store)->height);
-    set_u64(body, "blocks", refill->n_blocks);
+    json_set_u64(body, "floor", store_floor(pruner->store)->height);
+    json_set_u64(body, "blocks", refill->n_blocks);
     return admin_body(body, ret_body);
 }
 
@@ -312,8 +301,8 @@ enum apm_err query_rebase(struct pruner *pruner, struct query_args *args, struct
     if (query_flag(args, "start") && !base_is_copying(states)) {
         if (certified == 0 || certified < states->book.base_height ||
             certified < store_floor(pruner->store)->height)
-            return refuse(ret_body, APM_ERR_NOT_FOUND, "this node has no file of a certified state",
-                          NULL);
+            return admin_refuse(ret_body, APM_ERR_NOT_FOUND,
+                                "this node has no file of a certified state", NULL);
         states->book.base_height = 0; /* the stored one may be damaged, even at the same height */
         enum apm_err err = base_copy_begin(states, certified);
         if (err != APM_OK)

@@ -386,21 +386,16 @@ void pruner_turn(struct pruner *pruner, uint64_t now_ms)
     keepers_turn(pruner, now_ms);
 }
 
-static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms < b_ms ? a_ms : b_ms;
-}
-
 uint64_t pruner_deadline(const struct pruner *pruner)
 {
     uint64_t due_ms = CLOCK_NEVER;
 
     if (pruner->stage == PASS_NONE)
-        due_ms = earlier(next_pass_ms(pruner),
-                         earlier(refill_deadline(pruner), reserve_deadline(pruner)));
+        due_ms = min_u64(next_pass_ms(pruner),
+                         min_u64(refill_deadline(pruner), reserve_deadline(pruner)));
     else if (pruner->stage == PASS_COPYING)
         due_ms = base_is_copying(pruner->states) ? pruner->copy_until_ms : 0;
-    return earlier(due_ms, keepers_deadline(pruner));
+    return min_u64(due_ms, keepers_deadline(pruner));
 }
 
 void pruner_reload(struct pruner *pruner)

@@ -8,16 +8,6 @@
 /* Beside the one that is being written. */
 #define FILES_MAX 3u
 
-static uint64_t bit(uint32_t index)
-{
-    return UINT64_C(1) << index;
-}
-
-static uint32_t n_bits(uint64_t set)
-{
-    return (uint32_t)__builtin_popcountll(set);
-}
-
 /* ---- own states ---- */
 
 static void remove_at(struct state_book *book, uint32_t at)
@@ -157,7 +147,8 @@ void state_book_enter_epoch(struct state_book *book)
 static bool was_refuted(const struct state_report *report, const struct wire_state_vote *vote)
 {
     for (uint32_t i = 0; i < report->n; i++)
-        if ((report->refuted & bit(i)) != 0 && memcmp(&report->votes[i], vote, sizeof(*vote)) == 0)
+        if ((report->refuted & bit_u64(i)) != 0 &&
+            memcmp(&report->votes[i], vote, sizeof(*vote)) == 0)
             return true;
     return false;
 }
@@ -185,7 +176,7 @@ bool state_book_hear(struct state_book *book, uint32_t from, const struct wire_s
 
 void state_book_sign(struct saved_state *state, uint32_t self, const struct sig *signature)
 {
-    state->collected.signers |= bit(self);
+    state->collected.signers |= bit_u64(self);
     state->collected.sigs[self] = *signature;
 }
 
@@ -226,16 +217,16 @@ static void collect(struct state_book *book, const struct validator_set *set, ui
         state->is_outvoted = state->is_outvoted || has_quorum_for(book, set, vote);
         return;
     }
-    uint32_t place = (uint32_t)bit((uint32_t)(vote - report->votes));
-    if ((report->refuted & place) != 0 || (state->collected.signers & bit(from)) != 0 ||
-        n_bits(state->collected.signers) >= quorum_size(set->n))
+    uint32_t place = (uint32_t)bit_u64((uint32_t)(vote - report->votes));
+    if ((report->refuted & place) != 0 || (state->collected.signers & bit_u64(from)) != 0 ||
+        count_bits(state->collected.signers) >= quorum_size(set->n))
         return;
     count->n_checks++;
     if (state_signature_verify(set, from, &vote->state, &vote->signature) == CERT_OK) {
         state_book_sign(state, from, &vote->signature);
     } else {
         report->refuted |= place;
-        count->forgers |= bit(from);
+        count->forgers |= bit_u64(from);
     }
 }
 
@@ -247,13 +238,13 @@ struct state_count state_book_count(struct state_book *book, const struct valida
         struct saved_state *state = &book->states[i];
         for (uint32_t from = 0; from < set->n; from++)
             collect(book, set, from, state, &count);
-        if (n_bits(state->collected.signers) < quorum_size(set->n) ||
+        if (count_bits(state->collected.signers) < quorum_size(set->n) ||
             (saved_state_is_certified(state) && state->certificate.epoch == set->epoch))
             continue;
         state->certificate = state->collected;
         state->certificate.epoch = set->epoch;
         state->is_recorded = false;
-        count.certified |= (uint32_t)bit(i);
+        count.certified |= (uint32_t)bit_u64(i);
     }
     return count;
 }
@@ -264,7 +255,7 @@ uint64_t state_book_differing(const struct state_book *book, uint64_t *ret_heigh
 
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++) {
         uint64_t height = book->reports[i].differing_at;
-        differing |= height != 0 ? bit(i) : 0;
+        differing |= height != 0 ? bit_u64(i) : 0;
         highest = height > highest ? height : highest;
     }
     *ret_height = highest;

@@ -1,4 +1,5 @@
 /* What this node knows of itself and the others, for common/pure/health, which judges it. */
+#include "common/platform/json/json_field.h"
 #include "services/consensus/status/status.h"
 
 #include "common/platform/os/clock.h"
@@ -31,13 +32,6 @@ static void copy(char *text, size_t capacity, const json_t *object, const char *
     (void)snprintf(text, capacity, "%s", value != NULL ? value : "");
 }
 
-static uint64_t number(const json_t *object, const char *name)
-{
-    json_int_t value = json_integer_value(json_object_get(object, name));
-
-    return value > 0 ? (uint64_t)value : 0;
-}
-
 /* {"services": [{"name", "up", "ready", "detail"}], "evidence", "conflicts"} */
 enum apm_err query_siblings(struct status *status, struct query_args *args, struct buf *ret_body)
 {
@@ -47,11 +41,11 @@ enum apm_err query_siblings(struct status *status, struct query_args *args, stru
     size_t i = 0;
 
     *report = (struct sibling_report){.heard_ms = clock_mono_ms(),
-                                      .n_evidence = number(body, "evidence"),
-                                      .n_conflicts = number(body, "conflicts")};
-    report->n_full_shares = number(body, "full_shares");
-    report->merge_lag_s = number(body, "merge_lag_s");
-    report->anchor_overdue_s = number(body, "anchor_overdue_s");
+                                      .n_evidence = json_u64(body, "evidence"),
+                                      .n_conflicts = json_u64(body, "conflicts")};
+    report->n_full_shares = json_u64(body, "full_shares");
+    report->merge_lag_s = json_u64(body, "merge_lag_s");
+    report->anchor_overdue_s = json_u64(body, "anchor_overdue_s");
     json_array_foreach(json_object_get(body, "services"), i, row)
     {
         if (report->n == SERVICES_MAX)

@@ -14,16 +14,11 @@ struct cause {
     char next[COMMAND_BYTES];
 };
 
-static uint64_t bit(uint32_t validator)
-{
-    return UINT64_C(1) << validator;
-}
-
 static uint64_t all_of(const struct status *status)
 {
     uint32_t n = status->roster->members->n;
 
-    return n == 64 ? UINT64_MAX : bit(n) - 1;
+    return n == 64 ? UINT64_MAX : bit_u64(n) - 1;
 }
 
 static void age(uint64_t since_ms, uint64_t now_ms, char ret_text[32])
@@ -46,16 +41,11 @@ static uint64_t silent_set(const struct status *status, uint64_t now_ms, uint64_
         uint64_t seen_ms = peers_seen_ms(status->peers, i);
         if (i == status->roster->self || peers_is_heard(status->peers, i, now_ms))
             continue;
-        set |= bit(i);
+        set |= bit_u64(i);
         since_ms = seen_ms < since_ms ? seen_ms : since_ms;
     }
     *ret_since_ms = since_ms;
     return set;
-}
-
-static uint32_t count(uint64_t set)
-{
-    return (uint32_t)__builtin_popcountll(set);
 }
 
 /* As the verdict says: who talks and does not sign decides nothing either. */
@@ -68,13 +58,13 @@ static void wait_for_quorum(const struct status *status, uint64_t idle, struct c
     cause->waiting_for = "quorum";
     (void)snprintf(cause->summary, sizeof(cause->summary),
                    "no quorum: %u of %u validators work, %u are needed; not working: %s",
-                   n - count(idle), n, quorum_size(n), names);
+                   n - count_bits(idle), n, quorum_size(n), names);
 }
 
 /* Its own node knows why a validator is late. */
 static void ask_one_of(const struct status *status, uint64_t missing, struct cause *cause)
 {
-    if (missing == 0 || (missing & bit(status->roster->self)) != 0)
+    if (missing == 0 || (missing & bit_u64(status->roster->self)) != 0)
         return;
     const char *name = roster_name_of(status->roster, (uint32_t)__builtin_ctzll(missing));
     memcpy(cause->next, remedy_ask(status->host, "consensus status", name).text,
@@ -97,7 +87,7 @@ static void wait_for_votes(const struct status *status, const struct core_waitin
                    "block %" PRIu64
                    " of %s is waiting for %s: %u of %u have come, none from %s, for %s",
                    waiting->height, roster_name_of(status->roster, waiting->author), what,
-                   count(have), quorum_size(status->roster->members->n), missing, since);
+                   count_bits(have), quorum_size(status->roster->members->n), missing, since);
 }
 
 static void wait_for_block(const struct status *status, const struct core_waiting *waiting,
@@ -136,7 +126,7 @@ static void wait_for_term(const struct status *status, const struct core_waiting
         "term %" PRIu64 " of leader %s is ending: %u of %u validators have timed out, "
         "not yet %s; the term began %s ago",
         status->driver->view.term.term, roster_name_of(status->roster, status->driver->view.leader),
-        count(waiting->timed_out), quorum_size(status->roster->members->n), missing, since);
+        count_bits(waiting->timed_out), quorum_size(status->roster->members->n), missing, since);
 }
 
 static void wait_for_leader(const struct status *status, uint64_t now_ms, struct cause *cause)
@@ -248,7 +238,7 @@ static json_t *names_json(const struct status *status, uint64_t set)
     json_t *names = json_array();
 
     for (uint32_t i = 0; i < status->roster->members->n; i++)
-        if (set & bit(i))
+        if (set & bit_u64(i))
             json_array_append_new(names, json_string(roster_name_of(status->roster, i)));
     return names;
 }

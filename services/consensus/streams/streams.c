@@ -56,11 +56,6 @@ bool streams_are_watched(const struct streams *streams, uint64_t now_ms)
     return now_ms < streams->watched_until_ms;
 }
 
-static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms < b_ms ? a_ms : b_ms;
-}
-
 /* ---- questions ---- */
 
 static bool replaces(const struct follower *new, const struct follower *old)
@@ -95,7 +90,7 @@ static bool admit(struct streams *streams, struct follower *new)
 
 static uint64_t hold_ms(const struct streams *streams)
 {
-    return earlier(mempool_size(streams->reads->mempool).bundles / BUNDLES_PER_HOLD_MS,
+    return min_u64(mempool_size(streams->reads->mempool).bundles / BUNDLES_PER_HOLD_MS,
                    HOLD_MAX_MS);
 }
 
@@ -114,7 +109,7 @@ static void ask(struct streams *streams, const struct asker *asker, struct read_
         authority_branch_of(replica_authority_now(streams->reads->replica), &asker->actor);
     follower->next = follower->asked_from = follower->question.from;
     follower->until_ms = clock_mono_ms() + follower->question.wait_ms;
-    follower->held_until_ms = earlier(clock_mono_ms() + hold_ms(streams), follower->until_ms);
+    follower->held_until_ms = min_u64(clock_mono_ms() + hold_ms(streams), follower->until_ms);
     if (flaw == NULL && admit(streams, follower)) {
         streams->has_work = true;
         if (follower->question.wait_ms > 0)
@@ -334,9 +329,9 @@ static void keep_waiting(struct streams *streams, struct follower *follower)
         return;
     streams->followers[streams->n++] = follower;
     if (follower->held_until_ms != 0)
-        streams->late_ms = earlier(streams->late_ms, follower->held_until_ms);
+        streams->late_ms = min_u64(streams->late_ms, follower->held_until_ms);
     else if (!follower->needs_load)
-        streams->late_ms = earlier(streams->late_ms, follower->until_ms);
+        streams->late_ms = min_u64(streams->late_ms, follower->until_ms);
 }
 
 /* Followers that had no turn go first next time. */
@@ -428,6 +423,6 @@ void streams_turn(struct streams *streams, uint64_t now_ms)
 
 uint64_t streams_deadline(const struct streams *streams)
 {
-    return earlier(earlier(serve_due_ms(streams), load_due_ms(streams)),
+    return min_u64(min_u64(serve_due_ms(streams), load_due_ms(streams)),
                    name_index_deadline(&streams->index));
 }

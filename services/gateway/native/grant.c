@@ -55,17 +55,12 @@ static uint64_t ttl_of(const struct job *job)
                       job_has(job, "session") ? EVENT_TTL_MAX_MS : GRANT_TTL_DEFAULT_MS);
 }
 
-static uint64_t time_until(uint64_t end_ms, uint64_t now_ms)
-{
-    return end_ms > now_ms ? end_ms - now_ms : 0;
-}
-
 /* The two ends that a holder has to respect (docs/leases.md): the expiry by its own clock, and the
  * ttl counted from its request. */
 static uint64_t left_ms_of(const struct apm2_receipt *receipt, uint64_t ttl_ms)
 {
-    uint64_t by_expiry = time_until(receipt->lease.expires_ms, clock_wall_ms());
-    uint64_t by_ttl = time_until(receipt->sent_us / 1000 + ttl_ms, clock_mono_ms());
+    uint64_t by_expiry = minus_u64(receipt->lease.expires_ms, clock_wall_ms());
+    uint64_t by_ttl = minus_u64(receipt->sent_us / 1000 + ttl_ms, clock_mono_ms());
 
     return by_expiry < by_ttl ? by_expiry : by_ttl;
 }

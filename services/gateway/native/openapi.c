@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/pure/base/must.h"
 #include "services/gateway/native/job.h"
 
@@ -29,11 +30,6 @@ static const struct failure_response {
     {"503", "NoAnswer", "Too few validators answered in time. A write may still take effect."},
 };
 
-static void set(json_t *object, const char *name, json_t *value)
-{
-    MUST(json_object_set_new(object, name, value) == 0);
-}
-
 static void append(json_t *array, json_t *value)
 {
     MUST(json_array_append_new(array, value) == 0);
@@ -43,7 +39,7 @@ static void append(json_t *array, json_t *value)
 static json_t *child(json_t *object, const char *name)
 {
     if (json_object_get(object, name) == NULL)
-        set(object, name, json_object());
+        json_set(object, name, json_object());
     return json_object_get(object, name);
 }
 
@@ -64,28 +60,28 @@ static json_t *schema_of(const struct writing *writing, const struct shape *shap
 static void set_bounds(json_t *schema, const struct shape *shape, const char *low, const char *high)
 {
     if (shape->min > 0 || shape->kind == SHAPE_NUMBER)
-        set(schema, low,
-            json_integer(shape->is_signed ? -(json_int_t)shape->max : (json_int_t)shape->min));
+        json_set(schema, low,
+                 json_integer(shape->is_signed ? -(json_int_t)shape->max : (json_int_t)shape->min));
     if (shape->max > 0)
-        set(schema, high, json_integer((json_int_t)shape->max));
+        json_set(schema, high, json_integer((json_int_t)shape->max));
 }
 
 static void describe_text(json_t *schema, const struct shape *shape)
 {
     set_bounds(schema, shape, "minLength", "maxLength");
     if (shape->form != NULL && shape->choices == NULL)
-        set(schema, "pattern", json_string(shape->form->pattern));
+        json_set(schema, "pattern", json_string(shape->form->pattern));
     if (shape->choices == NULL)
         return;
     json_t *choices = json_array();
     for (const char *const *choice = shape->choices; *choice != NULL; choice++)
         append(choices, json_string(*choice));
     if (shape->form == NULL)
-        set(schema, "enum", choices);
+        json_set(schema, "enum", choices);
     else
-        set(schema, "anyOf",
-            json_pack("[{s:s, s:o}, {s:s, s:s}]", "type", "string", "enum", choices, "type",
-                      "string", "pattern", shape->form->pattern));
+        json_set(schema, "anyOf",
+                 json_pack("[{s:s, s:o}, {s:s, s:s}]", "type", "string", "enum", choices, "type",
+                           "string", "pattern", shape->form->pattern));
 }
 
 /* OpenAPI 3.0 ignores whatever stands beside a reference. */
@@ -95,7 +91,7 @@ static json_t *property_of(const struct writing *writing, const struct member *m
 
     if (member->shape->title != NULL)
         schema = json_pack("{s:[o]}", "allOf", schema);
-    set(schema, "description", json_string(member->text));
+    json_set(schema, "description", json_string(member->text));
     return schema;
 }
 
@@ -103,7 +99,7 @@ static json_t *property_of(const struct writing *writing, const struct member *m
 static void set_unless_empty(json_t *schema, const char *name, json_t *array)
 {
     if (json_array_size(array) > 0)
-        set(schema, name, array);
+        json_set(schema, name, array);
     else
         json_decref(array);
 }
@@ -114,7 +110,7 @@ static void describe_members(const struct writing *writing, json_t *schema,
     json_t *required = json_array(), *exclusions = json_array();
 
     for (const struct member *member = shape->members; member->name != NULL; member++) {
-        set(child(schema, "properties"), member->name, property_of(writing, member));
+        json_set(child(schema, "properties"), member->name, property_of(writing, member));
         if (member->is_required)
             append(required, json_string(member->name));
         if (member->excludes != NULL)
@@ -124,7 +120,7 @@ static void describe_members(const struct writing *writing, json_t *schema,
     set_unless_empty(schema, "required", required);
     set_unless_empty(schema, "allOf", exclusions);
     if (writing->is_request)
-        set(schema, "additionalProperties", json_false());
+        json_set(schema, "additionalProperties", json_false());
 }
 
 static json_t *describe(const struct writing *writing, const struct shape *shape)
@@ -133,24 +129,24 @@ static json_t *describe(const struct writing *writing, const struct shape *shape
 
     switch (shape->kind) {
     case SHAPE_NUMBER:
-        set(schema, "type", json_string("integer"));
-        set(schema, "format", json_string("int64"));
+        json_set(schema, "type", json_string("integer"));
+        json_set(schema, "format", json_string("int64"));
         set_bounds(schema, shape, "minimum", "maximum");
         break;
     case SHAPE_FLAG:
-        set(schema, "type", json_string("boolean"));
+        json_set(schema, "type", json_string("boolean"));
         break;
     case SHAPE_TEXT:
-        set(schema, "type", json_string("string"));
+        json_set(schema, "type", json_string("string"));
         describe_text(schema, shape);
         break;
     case SHAPE_ARRAY:
-        set(schema, "type", json_string("array"));
-        set(schema, "items", schema_of(writing, shape->items));
+        json_set(schema, "type", json_string("array"));
+        json_set(schema, "items", schema_of(writing, shape->items));
         set_bounds(schema, shape, "minItems", "maxItems");
         break;
     case SHAPE_OBJECT:
-        set(schema, "type", json_string("object"));
+        json_set(schema, "type", json_string("object"));
         set_bounds(schema, shape, "minProperties", "maxProperties");
         if (shape->members != NULL)
             describe_members(writing, schema, shape);
@@ -159,9 +155,9 @@ static json_t *describe(const struct writing *writing, const struct shape *shape
         break;
     }
     if (shape->is_nullable)
-        set(schema, "nullable", json_true());
+        json_set(schema, "nullable", json_true());
     if (shape->example != NULL && writing->is_request)
-        set(schema, "example", json_loads(shape->example, JSON_DECODE_ANY, NULL));
+        json_set(schema, "example", json_loads(shape->example, JSON_DECODE_ANY, NULL));
     return schema;
 }
 
@@ -173,7 +169,7 @@ static json_t *schema_of(const struct writing *writing, const struct shape *shap
 
     const json_t *earlier = json_object_get(writing->schemas, shape->title);
     MUST(earlier == NULL || json_equal(earlier, schema)); /* no two shapes share a title */
-    set(writing->schemas, shape->title, schema);
+    json_set(writing->schemas, shape->title, schema);
     return reference("schemas", shape->title);
 }
 
@@ -194,7 +190,7 @@ static json_t *query_parameters(const struct writing *writing, const struct shap
                                       member->text, "schema", schema_of(writing, member->shape));
         MUST(member->excludes == NULL); /* OpenAPI cannot say that of parameters */
         if (member->shape->kind == SHAPE_ARRAY)
-            set(parameter, "explode", json_false());
+            json_set(parameter, "explode", json_false());
         append(parameters, parameter);
     }
     return parameters;
@@ -220,7 +216,7 @@ static json_t *responses_of(json_t *schemas, const struct operation *operation)
                    schema_of(&writing, operation->output)));
 
     for (size_t i = 0; i < N_ELEMENTS(failures); i++)
-        set(responses, failures[i].status, reference("responses", failures[i].name));
+        json_set(responses, failures[i].status, reference("responses", failures[i].name));
     return responses;
 }
 
@@ -233,14 +229,15 @@ static json_t *operation_of(json_t *schemas, const struct route *route)
                   "summary", operation->summary, "description", operation->description);
 
     if (strcmp(route->method, "POST") == 0) {
-        set(json, "parameters", json_pack("[o]", reference("parameters", "IdempotencyKey")));
-        set(json, "requestBody",
-            json_pack("{s:b, s:o}", "required", has_required_member(operation->input), "content",
-                      content_of("application/json", schema_of(&writing, operation->input))));
+        json_set(json, "parameters", json_pack("[o]", reference("parameters", "IdempotencyKey")));
+        json_set(json, "requestBody",
+                 json_pack("{s:b, s:o}", "required", has_required_member(operation->input),
+                           "content",
+                           content_of("application/json", schema_of(&writing, operation->input))));
     } else {
         set_unless_empty(json, "parameters", query_parameters(&writing, operation->input));
     }
-    set(json, "responses", responses_of(schemas, operation));
+    json_set(json, "responses", responses_of(schemas, operation));
     return json;
 }
 
@@ -248,17 +245,19 @@ static void describe_components(json_t *components)
 {
     const struct writing writing = {child(components, "schemas"), false};
 
-    set(components, "securitySchemes",
+    json_set(
+        components, "securitySchemes",
         json_pack("{s:{s:s, s:s, s:s}}", "token", "type", "http", "scheme", "bearer", "description",
                   "The token that `apm2 gateway add` printed. A client certificate, or a listener "
                   "that is bound to one caller, takes its place."));
-    set(child(components, "parameters"), "IdempotencyKey",
-        json_pack("{s:s, s:s, s:s, s:o}", "name", "Idempotency-Key", "in", "header", "description",
-                  KEY_TEXT, "schema", schema_of(&writing, &shape_idempotency_key)));
+    json_set(child(components, "parameters"), "IdempotencyKey",
+             json_pack("{s:s, s:s, s:s, s:o}", "name", "Idempotency-Key", "in", "header",
+                       "description", KEY_TEXT, "schema",
+                       schema_of(&writing, &shape_idempotency_key)));
     for (size_t i = 0; i < N_ELEMENTS(failures); i++)
-        set(child(components, "responses"), failures[i].name,
-            json_pack("{s:s, s:o}", "description", failures[i].text, "content",
-                      content_of("application/json", schema_of(&writing, &shape_error))));
+        json_set(child(components, "responses"), failures[i].name,
+                 json_pack("{s:s, s:o}", "description", failures[i].text, "content",
+                           content_of("application/json", schema_of(&writing, &shape_error))));
 }
 
 json_t *openapi_of(const struct route *routes)
@@ -271,8 +270,8 @@ json_t *openapi_of(const struct route *routes)
 
     describe_components(components);
     for (const struct route *route = routes; route->path != NULL; route++)
-        set(child(child(file, "paths"), route->path),
-            strcmp(route->method, "POST") == 0 ? "post" : "get",
-            operation_of(child(components, "schemas"), route));
+        json_set(child(child(file, "paths"), route->path),
+                 strcmp(route->method, "POST") == 0 ? "post" : "get",
+                 operation_of(child(components, "schemas"), route));
     return file;
 }

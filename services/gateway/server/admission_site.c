@@ -2,13 +2,9 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "common/platform/net/name_lookup.h"
 #include "services/gateway/server/admission.h"
 #include "services/gateway/server/exchange_state.h"
-
-static struct span text_span(const char *text)
-{
-    return span_of(text, strlen(text));
-}
 
 static struct url local_url(const struct connection *connection)
 {
@@ -21,13 +17,6 @@ static struct url local_url(const struct connection *connection)
     return url;
 }
 
-static bool is_address(const char *host)
-{
-    struct in6_addr address;
-
-    return inet_pton(AF_INET, host, &address) == 1 || inet_pton(AF_INET6, host, &address) == 1;
-}
-
 /* This guards against DNS rebinding, which needs a name. Address and port may differ from the
  * listener's: behind NAT, a tunnel, a published port or a Kubernetes Service. */
 static bool is_own_host(const struct exchange *exchange, const struct url *named)
@@ -38,7 +27,7 @@ static bool is_own_host(const struct exchange *exchange, const struct url *named
     for (uint32_t i = 0; i < urls->n; i++)
         if (strcmp(urls->list[i].host, named->host) == 0)
             return true;
-    return url_is_loopback(named) || is_address(named->host) ||
+    return url_is_loopback(named) || host_is_number(named->host) ||
            (connection->tls != NULL && tls_names_host(connection->tls, named->host));
 }
 
@@ -48,7 +37,7 @@ static bool is_own_origin(const struct exchange *exchange, const struct url *nam
     const struct urls *urls = &exchange->server->urls;
     struct url origin;
 
-    if (!url_read(text_span(text), &origin))
+    if (!url_read(span_of_text(text), &origin))
         return false;
     for (uint32_t i = 0; i < urls->n; i++)
         if (url_is_same_origin(&origin, &urls->list[i]))

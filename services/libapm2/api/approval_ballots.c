@@ -105,8 +105,8 @@ bool approval_ballots_read(struct approval_ballots *ballots, struct task *owner,
     if (ballots->all == NULL) {
         ballots->all = json_object();
         ballots->subscription = subscribe(owner, space, request);
-        ballots->until_ms = now_ms + earlier_ms(READ_MS + engine_allowance_ms(owner->engine),
-                                                (later_ms(deadline_ms, now_ms) - now_ms) / 2);
+        ballots->until_ms = now_ms + min_u64(READ_MS + engine_allowance_ms(owner->engine),
+                                             (max_u64(deadline_ms, now_ms) - now_ms) / 2);
     }
     struct subscription *subscription = ballots->subscription;
     if (subscription == NULL)

@@ -90,7 +90,7 @@ static uint64_t deadline_ms(const struct apm2_call *call)
     const struct engine *engine = call->task.engine;
     uint64_t max_ms = call->has_default_timeout ? CLOCK_NEVER : engine->stretch_max_ms;
 
-    return after_ms(call->deadline_ms, earlier_ms(max_ms, engine_stretch_ms(engine)));
+    return after_ms(call->deadline_ms, min_u64(max_ms, engine_stretch_ms(engine)));
 }
 
 bool call_is_late(const struct apm2_call *call, uint64_t now_ms)

@@ -82,7 +82,7 @@ static void begin_listing(struct apm2_call *call)
                                        .cursor = self->after,
                                        .values = json_array()};
     if (self->older_than_ms > 0)
-        self->plan.before_ms = self->listed_ms - earlier_ms(self->older_than_ms, self->listed_ms);
+        self->plan.before_ms = self->listed_ms - min_u64(self->older_than_ms, self->listed_ms);
     ask_for_page(call);
 }
 
@@ -238,7 +238,7 @@ struct apm2_call *call_cleanup(struct apm2_session *session, const struct apm2_c
                                   .older_than_ms = cleanup->older_than_ms,
                                   .timeout_ms = cleanup->timeout_ms,
                                   .is_dry_run = cleanup->dry_run,
-                                  .spared_ms = earlier_ms(cleanup->older_than_ms, SPARED_MS)};
+                                  .spared_ms = min_u64(cleanup->older_than_ms, SPARED_MS)};
     self->listing.args = json_pack("{s:s, s:s, s:s*, s:s*}", "op", "list", "namespace",
                                    cleanup->space != NULL ? cleanup->space : session->space,
                                    "prefix", cleanup->prefix, "kind", cleanup->kind);

@@ -44,7 +44,7 @@ static void step_account(struct apm2_call *call, uint64_t now_ms)
         (void)apm2_fail(&why, APM_ERR_DENIED, NO_ACTOR_TEXT);
         call_end(call, self->poll->is_known ? NULL : &why);
     } else if (refusal_in(&self->poll->refusal).err == APM_ERR_NOT_CURRENT) {
-        call->deadline_ms = later_ms(call->deadline_ms, self->busy_until_ms);
+        call->deadline_ms = max_u64(call->deadline_ms, self->busy_until_ms);
     }
 }
 

@@ -347,7 +347,7 @@ static struct apm2_call *begin_read(struct apm2_session *session,
     if (!session_enter(session, ret_detail))
         return NULL;
     const bool is_watch = query->what == APM2_OBSERVE_WATCH;
-    const uint64_t wait_ms = is_watch ? earlier_ms(query->wait_ms, WAIT_MAX_MS) : 0;
+    const uint64_t wait_ms = is_watch ? min_u64(query->wait_ms, WAIT_MAX_MS) : 0;
     const char *colon = is_watch && query->after != NULL ? strchr(query->after, ':') : NULL;
     struct apm2_call *call = call_new(
         session, mode, &kind,

@@ -1,6 +1,7 @@
 /* Calls that read: a question, a list or a record, confirmed as far as the caller wants. */
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/buf.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
@@ -289,11 +290,6 @@ static struct apm2_call *start(struct apm2_session *session, const struct call_r
     return call;
 }
 
-static bool has_flag(const json_t *args, const char *name)
-{
-    return json_is_true(json_object_get(args, name));
-}
-
 /* Arguments that a node would refuse are left to the nodes, which say what is wrong with them. */
 static bool asks_for_list(const char *verb, const char *text, const json_t *args)
 {
@@ -311,10 +307,10 @@ static bool choose_trust(const char *text, struct call_read *read,
                          struct apm2_error_detail *ret_detail)
 {
     json_t *args = text != NULL ? answer_read(text) : NULL;
-    bool is_strict = has_flag(args, "confirmed");
+    bool is_strict = json_flag(args, "confirmed");
 
     read->is_list = asks_for_list(read->verb, text, args);
-    bool is_for_one = has_flag(args, "stale") || has_flag(args, "trust_node") ||
+    bool is_for_one = json_flag(args, "stale") || json_flag(args, "trust_node") ||
                       read_rule_find(read->verb) == NULL ||
                       (read->is_list && json_integer_value(json_object_get(args, "cursor")) != 0);
     json_decref(args);

@@ -144,7 +144,7 @@ void apm2_session_set_stretch(struct apm2_session *session, uint64_t max_ms)
 uint64_t apm2_session_stretch_ms(struct apm2_session *session)
 {
     engine_lock(session->engine);
-    uint64_t ms = earlier_ms(session->engine->stretch_max_ms, engine_stretch_ms(session->engine));
+    uint64_t ms = min_u64(session->engine->stretch_max_ms, engine_stretch_ms(session->engine));
     engine_unlock(session->engine);
     return ms;
 }

@@ -63,7 +63,7 @@ bool latch_is_open(const struct latch *latch)
 bool latch_wait(struct latch *latch, uint64_t timeout_ms)
 {
     uint64_t until_ms = after_ms(clock_mono_ms(), timeout_ms);
-    const struct timespec until = {(time_t)earlier_ms(until_ms / 1000, INT32_MAX),
+    const struct timespec until = {(time_t)min_u64(until_ms / 1000, INT32_MAX),
                                    (long)(until_ms % 1000) * 1000000};
     unsigned shut = STATE_SHUT;
 

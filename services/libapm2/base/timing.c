@@ -8,7 +8,7 @@ uint64_t retry_pause_ms(uint64_t first_ms, uint32_t n_failures, uint64_t max_ms)
 
     for (uint32_t i = 0; i < n_failures && pause_ms < max_ms; i++)
         pause_ms *= 2;
-    return earlier_ms(pause_ms, max_ms);
+    return min_u64(pause_ms, max_ms);
 }
 
 uint64_t backoff_ms(uint64_t first_ms, uint32_t n_failures, uint64_t max_ms)
@@ -36,11 +36,11 @@ void round_trip_add(struct round_trip *trip, uint64_t sample_ms)
         trip->deviation_us /= 2;
         trip->mean_us = (trip->mean_us + sample_us) / 2;
     }
-    trip->least_ms = earlier_ms(trip->least_ms, sample_ms);
+    trip->least_ms = min_u64(trip->least_ms, sample_ms);
 }
 
 /* At least two round trips, because that is what one lost packet costs. */
 uint64_t round_trip_allowance_ms(const struct round_trip *trip)
 {
-    return (trip->mean_us + later_ms(trip->mean_us, 4 * trip->deviation_us)) / 1000;
+    return (trip->mean_us + max_u64(trip->mean_us, 4 * trip->deviation_us)) / 1000;
 }

@@ -130,7 +130,7 @@ struct apm2_limits apm2_cluster_limits(const struct apm2_cluster *cluster)
 
     return (struct apm2_limits){
         /* Half leaves room for nodes that lag behind the height that the client knows. */
-        .expiry_heights = earlier_ms(parameters->bundle_expiry_heights_max / 2, EXPIRY_HEIGHTS),
+        .expiry_heights = min_u64(parameters->bundle_expiry_heights_max / 2, EXPIRY_HEIGHTS),
         .expiry_heights_max = parameters->bundle_expiry_heights_max,
         .bundle_bytes_max = genesis_bundle_limits(cluster->genesis).bundle_bytes_max,
         .bundle_events_max = parameters->bundle_events_max,

@@ -156,7 +156,7 @@ static bool follows(const struct found *found, struct span name)
 {
     return object_name_is_valid(name, OBJECT_NAME_MAX) &&
            (found->shown.n == 0 ||
-            object_name_cmp(log_text(found->list[found->shown.n - 1]->name), name) < 0);
+            span_cmp(log_text(found->list[found->shown.n - 1]->name), name) < 0);
 }
 
 enum object_pages_verdict object_pages_take(struct object_pages *pages,

@@ -272,7 +272,7 @@ static bool take_piece(struct proof_fetch *fetch, const char *answer)
     uint64_t size = 0;
     bool is_piece = json_field_u64(body, "size", LARGE_BUNDLE_BYTES_MAX, &size) && size > before &&
                     proof_base64_read(json_object_get(body, "piece"), &fetch->content) &&
-                    fetch->content.size == earlier_ms(size, before + PROOF_PIECE_BYTES);
+                    fetch->content.size == min_u64(size, before + PROOF_PIECE_BYTES);
 
     json_decref(body);
     fetch->has_content = is_piece && fetch->content.size == size;
@@ -355,8 +355,8 @@ struct proof_fetch *proof_fetch_new(const struct proof_question *question, bool 
 
     fetch->question = *question;
     fetch->wants_content = wants_content;
-    fetch->patience_ms = earlier_ms(PATIENCE_MS, timeout_ms / 2);
-    fetch->piece_ms = earlier_ms(PIECE_MAX_MS, timeout_ms / 3);
+    fetch->patience_ms = min_u64(PATIENCE_MS, timeout_ms / 2);
+    fetch->piece_ms = min_u64(PIECE_MAX_MS, timeout_ms / 3);
     buf_init(&fetch->content, LARGE_BUNDLE_BYTES_MAX);
     fetch->fanout = (struct fanout){.owner = question->owner, .rules = &rules};
     if (cluster->lineage.n == 0)

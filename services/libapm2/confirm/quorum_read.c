@@ -73,8 +73,8 @@ static struct read_history *history_of(const struct quorum_read *quorum)
 
 static uint64_t allowance_ms(const struct quorum_read *quorum)
 {
-    return later_ms(seats_of(quorum)->allowance_ms,
-                    round_trip_allowance_ms(&history_of(quorum)->trip));
+    return max_u64(seats_of(quorum)->allowance_ms,
+                   round_trip_allowance_ms(&history_of(quorum)->trip));
 }
 
 static uint64_t failing_seats(const struct quorum_read *quorum)
@@ -194,7 +194,7 @@ static uint64_t find_absent(const struct quorum_read *quorum, uint64_t now_ms)
 
     for (uint32_t i = 0; i < witnesses->n_seats; i++) {
         const struct link *link = seats_of(quorum)->seated[i];
-        if (link_is_out_of_reach(link) || earlier_ms(age_ms, link_silence_ms(link)) >=
+        if (link_is_out_of_reach(link) || min_u64(age_ms, link_silence_ms(link)) >=
                                               silent_ms + seat_allowance_ms(seats_of(quorum), i))
             absent |= seat_bit(i);
     }
@@ -292,12 +292,12 @@ static void note_first_answer(struct quorum_read *quorum, uint32_t seat, uint64_
 
     quorum->was_answered = true;
     quorum->latency_ms =
-        earlier_ms(now_ms - fanout->seats[seat].asked_ms, SLACK_MAX_MS + allowance_ms(quorum));
+        min_u64(now_ms - fanout->seats[seat].asked_ms, SLACK_MAX_MS + allowance_ms(quorum));
     quorum->overdue_ms = now_ms + OVERDUE_MS + seats_of(quorum)->allowance_ms;
     round_trip_add(&history_of(quorum)->trip, quorum->latency_ms);
     quorum->n_rounds = 0;
     quorum->next_ms =
-        now_ms + later_ms(quorum->latency_ms, allowance_ms(quorum) / 2) + slack_ms(quorum);
+        now_ms + max_u64(quorum->latency_ms, allowance_ms(quorum) / 2) + slack_ms(quorum);
 }
 
 /* True: it is settled, or has ended. `hopeless` counts as absent. */

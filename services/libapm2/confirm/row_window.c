@@ -66,18 +66,9 @@ void row_window_free(struct row_window **window)
     *window = NULL;
 }
 
-static int compare_names(struct span a, struct span b)
-{
-    size_t size = a.size < b.size ? a.size : b.size;
-    int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
-
-    return order != 0 ? order : u64_cmp(a.size, b.size);
-}
-
 static int compare_rows(const void *a, const void *b)
 {
-    return compare_names((*(struct kept_row *const *)a)->name,
-                         (*(struct kept_row *const *)b)->name);
+    return span_cmp((*(struct kept_row *const *)a)->name, (*(struct kept_row *const *)b)->name);
 }
 
 static void sort_and_trim(struct row_window *window)
@@ -128,11 +119,11 @@ void row_window_take(struct row_window *window, const struct row *row)
     if (row_is_over(row) || !is_in_scope(window, row))
         return;
     window->n_selected++;
-    if (compare_names(name, log_text(window->after)) <= 0) {
+    if (span_cmp(name, log_text(window->after)) <= 0) {
         window->n_skipped++;
         return;
     }
-    if (window->is_bounded && compare_names(name, window->rows[window->limit - 1]->name) > 0)
+    if (window->is_bounded && span_cmp(name, window->rows[window->limit - 1]->name) > 0)
         return;
     struct kept_row *kept = encode(row);
     if (kept != NULL)

@@ -237,13 +237,13 @@ static bool run_tasks(struct engine *engine)
 static uint64_t idle_ms(struct engine *engine, uint64_t now_ms)
 {
     const struct failover_nodes nodes = survey(engine);
-    uint64_t due_ms = earlier_ms(timer_heap_next_ms(&engine->timers), panel_due_ms(engine->panel));
+    uint64_t due_ms = min_u64(timer_heap_next_ms(&engine->timers), panel_due_ms(engine->panel));
 
     engine->failover.owes = engine->requests.n_owed > 0;
-    due_ms = earlier_ms(due_ms, failover_silent_ms(&engine->failover, &nodes));
+    due_ms = min_u64(due_ms, failover_silent_ms(&engine->failover, &nodes));
     if (engine->requests.unsent.first != NULL)
-        due_ms = earlier_ms(due_ms, now_ms + BLOCKED_SLEEP_MS);
-    return due_ms <= now_ms ? 0 : earlier_ms(due_ms - now_ms, SLEEP_MAX_MS);
+        due_ms = min_u64(due_ms, now_ms + BLOCKED_SLEEP_MS);
+    return due_ms <= now_ms ? 0 : min_u64(due_ms - now_ms, SLEEP_MAX_MS);
 }
 
 static void work(struct engine *engine, struct engine_sleep *ret_sleep)

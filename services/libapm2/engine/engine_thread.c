@@ -57,7 +57,7 @@ bool engine_wait(struct engine *engine, pthread_cond_t *condition, uint64_t unti
 {
     uint64_t now_ms = io_now_ms();
     uint64_t mono_ms =
-        earlier_ms(after_ms(clock_mono_ms(), later_ms(until_ms, now_ms) - now_ms), INT64_MAX);
+        min_u64(after_ms(clock_mono_ms(), max_u64(until_ms, now_ms) - now_ms), INT64_MAX);
     const struct timespec until = {(time_t)(mono_ms / 1000), (long)(mono_ms % 1000) * 1000000};
 
     engine_hand_over(engine);

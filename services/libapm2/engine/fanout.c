@@ -106,7 +106,7 @@ static uint64_t due_ms(const struct fanout *fanout, uint32_t i)
 
 static uint64_t timeout_ms(const struct fanout *fanout, uint32_t i)
 {
-    return later_ms(due_ms(fanout, i), fanout->seats[i].excused_until_ms);
+    return max_u64(due_ms(fanout, i), fanout->seats[i].excused_until_ms);
 }
 
 static void hear(struct fanout *fanout, uint32_t i, uint64_t now_ms)

@@ -203,8 +203,8 @@ static uint64_t due_ms(const struct engine_requests *requests)
 {
     bool is_held_back = requests->is_backlogged && !window_is_open(&requests->window);
 
-    return earlier_ms(due_ms_of(requests, &requests->renewals),
-                      is_held_back ? CLOCK_NEVER : due_ms_of(requests, &requests->gathered));
+    return min_u64(due_ms_of(requests, &requests->renewals),
+                   is_held_back ? CLOCK_NEVER : due_ms_of(requests, &requests->gathered));
 }
 
 void merge_greet(struct engine *engine, uint64_t now_ms)
@@ -223,7 +223,7 @@ static void shed_late(struct engine_requests *requests, uint64_t now_ms)
     for (struct request *oldest; (oldest = oldest_in(&requests->gathered)) != NULL;) {
         uint64_t waited_ms = now_ms - oldest->since_ms;
         if (oldest->deadline_ms == 0 ||
-            now_ms + earlier_ms(needed_ms, 3 * waited_ms) < oldest->deadline_ms)
+            now_ms + min_u64(needed_ms, 3 * waited_ms) < oldest->deadline_ms)
             return;
         (void)apm2_fail(&why, APM_ERR_BUSY, BACKLOG_TEXT);
         request_refuse(oldest, &why);

@@ -13,16 +13,11 @@ bool merge_takes_type(enum event_type type)
            type == EVENT_LeaseRenewedWithGrace;
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* The other half is for the bundle's own head and signature. */
 struct merge_size merge_room(struct merge_size allowed)
 {
-    return (struct merge_size){least(allowed.n_events, MERGE_EVENTS_MAX),
-                               least(allowed.bytes / 2, MERGE_BYTES_MAX), allowed.cost / 2};
+    return (struct merge_size){min_u64(allowed.n_events, MERGE_EVENTS_MAX),
+                               min_u64(allowed.bytes / 2, MERGE_BYTES_MAX), allowed.cost / 2};
 }
 
 bool merge_room_take(struct merge_size *room, enum event_type type, size_t bytes)

@@ -46,7 +46,7 @@ uint64_t held_left_ms(const struct apm2_held *held, uint64_t now_ms)
     uint64_t ends_ms = held->term.ends_ms;
 
     if (held->use.lease != NULL)
-        ends_ms = earlier_ms(ends_ms, session_lease_ends_ms(held->use.lease));
+        ends_ms = min_u64(ends_ms, session_lease_ends_ms(held->use.lease));
     return !held->is_lost && !held->is_released && now_ms < ends_ms ? ends_ms - now_ms : 0;
 }
 
@@ -159,7 +159,7 @@ static void keep(struct apm2_held *held, uint64_t now_ms)
         held->looked_ms = now_ms;
         held->wants_look = false;
     }
-    task_at(&held->task, earlier_ms(held->term.ends_ms, earlier_ms(renew_ms(held), look_ms(held))));
+    task_at(&held->task, min_u64(held->term.ends_ms, min_u64(renew_ms(held), look_ms(held))));
 }
 
 static void step(struct task *task, uint64_t now_ms)
@@ -202,7 +202,7 @@ struct apm2_held *held_new(struct apm2_session *session, const struct held_grant
         session_lease_share(grant->session_lease, &held->task, &held->use);
         (*n_in_sessions(held))++;
         if (span_ms < grant->ttl_ms)
-            span_ms = earlier_ms(span_ms, grant->session_lease->ttl_ms);
+            span_ms = min_u64(span_ms, grant->session_lease->ttl_ms);
     }
     set_term(held, span_ms, grant->latest_ms);
     return held;
@@ -212,7 +212,7 @@ void held_begin_use(struct apm2_held *held)
 {
     held->is_in_use = true;
     if (held->term.span_ms < held->ttl_ms)
-        held->term.renew_ms = earlier_ms(held->term.renew_ms, io_now_ms() + CLAIM_DELAY_MS);
+        held->term.renew_ms = min_u64(held->term.renew_ms, io_now_ms() + CLAIM_DELAY_MS);
     task_soon(&held->task);
 }
 

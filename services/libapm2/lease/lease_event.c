@@ -46,7 +46,7 @@ bool lease_options_check(struct engine *engine, const struct apm2_lease_options 
             "a resource's name must be at most 256 printable ASCII characters, no blanks");
     json_t *payload =
         json_pack("{s:s, s:s, s:I}", "resource", options->resource, "holder", options->holder,
-                  "ttl_ms", (json_int_t)earlier_ms(options->ttl_ms, INT64_MAX));
+                  "ttl_ms", (json_int_t)min_u64(options->ttl_ms, INT64_MAX));
     struct apm2_event *event = make(engine, options->space, EVENT_LeaseIssued, payload, ret_detail);
     bool is_valid = event != NULL;
     apm2_event_free(&event);

@@ -1,5 +1,6 @@
 #include "services/libapm2/lease/place_tally.h"
 
+#include "common/pure/base/ids.h"
 #include "services/libapm2/base/timing.h"
 
 static bool agree(const struct place_report *a, const struct place_report *b)
@@ -18,8 +19,8 @@ struct place_report place_tally(const struct place_report *reports, uint32_t n, 
             if (!agree(&reports[i], &reports[j]))
                 continue;
             n_same++;
-            joint.expires_ms = earlier_ms(joint.expires_ms, reports[j].expires_ms);
-            joint.latest_ms = earlier_ms(joint.latest_ms, reports[j].latest_ms);
+            joint.expires_ms = min_u64(joint.expires_ms, reports[j].expires_ms);
+            joint.latest_ms = min_u64(joint.latest_ms, reports[j].latest_ms);
         }
         /* The states are declared in the order in which a place passes through them. */
         if (n_same >= n_needed && joint.state > result.state)

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
@@ -13,22 +14,15 @@
 #define REFRESH_MS 180000u
 #define REFRESH_MIN_MS 1000u
 
-static uint64_t number_in(const json_t *body, const char *name)
-{
-    json_int_t number = json_integer_value(json_object_get(body, name));
-
-    return number > 0 ? (uint64_t)number : 0;
-}
-
 static struct place_report read_report(const struct request *question)
 {
     static const char *const names[] = {
         [PLACE_CALLED] = "called", [PLACE_GRANTED] = "granted", [PLACE_GONE] = "gone"};
     json_t *body = answer_read(question->answer);
     const char *state = json_string_value(json_object_get(body, "state"));
-    struct place_report report = {.token = number_in(body, "token"),
-                                  .expires_ms = number_in(body, "expires_at_ms"),
-                                  .latest_ms = question->began_ms + number_in(body, "left_ms")};
+    struct place_report report = {.token = json_u64(body, "token"),
+                                  .expires_ms = json_u64(body, "expires_at_ms"),
+                                  .latest_ms = question->began_ms + json_u64(body, "left_ms")};
 
     for (enum place_state i = PLACE_CALLED; state != NULL && i <= PLACE_GONE; i++)
         if (strcmp(state, names[i]) == 0)
@@ -139,7 +133,7 @@ static enum queue_news watch_place(struct queue_wait *wait, uint64_t now_ms)
     if (wait->report.state == PLACE_GONE)
         return QUEUE_GONE;
     if (wait->report.state == PLACE_CALLED)
-        wait->claim_ms = earlier_ms(wait->claim_ms, wait->claimed_ms + REFRESH_MIN_MS);
+        wait->claim_ms = min_u64(wait->claim_ms, wait->claimed_ms + REFRESH_MIN_MS);
     fanout_widen(fanout, fanout->failing != 0 ? UINT64_MAX
                                               : seats_usual(engine_seats(fanout->owner->engine)));
     fanout_send(fanout, now_ms);

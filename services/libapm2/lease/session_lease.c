@@ -103,7 +103,7 @@ static struct session_lease *begin(struct apm2_session *session,
                                     .on_held = {.task = &lease->task}};
     io_random(bytes, sizeof(bytes));
     hex_encode(bytes, sizeof(bytes), suffix);
-    size_t kept = (size_t)earlier_ms(lease->scope_bytes, PREFIX_BYTES_MAX);
+    size_t kept = (size_t)min_u64(lease->scope_bytes, PREFIX_BYTES_MAX);
     (void)snprintf(lease->name.resource + kept, sizeof(lease->name.resource) - kept, "#%s", suffix);
     const struct take_plan plan = {.options = {.space = lease->name.space,
                                                .resource = lease->name.resource,

@@ -115,7 +115,7 @@ static bool go_on(struct take *take, uint64_t now_ms)
         .n_retries = take->n_retries,
     };
     uint64_t resume_ms =
-        earlier_ms(now_ms + take_pause_ms(take->n_pauses, apm2_nonce()), take->wait_until_ms);
+        min_u64(now_ms + take_pause_ms(take->n_pauses, apm2_nonce()), take->wait_until_ms);
     bool has_ended =
         take->outcome == OUTCOME_LEASE_LOST || take->outcome == OUTCOME_LEASE_NO_SESSION;
 
@@ -339,7 +339,7 @@ static enum sight look(struct take *take, uint64_t interval_ms, uint64_t now_ms)
     enum sight sight = lease != NULL ? SIGHT_TAKEN : SIGHT_FREE;
     json_decref(body);
     request_free(&take->look);
-    take->look_ms = earlier_ms(now_ms + interval_ms, take->wait_until_ms);
+    take->look_ms = min_u64(now_ms + interval_ms, take->wait_until_ms);
     task_at(&take->task, take->look_ms);
     return sight;
 }

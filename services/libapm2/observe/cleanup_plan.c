@@ -65,7 +65,7 @@ static bool is_selected(const struct cleanup_plan *plan, const struct row *row)
 {
     const struct span id = log_text(row->id), kind = log_text(row->kind);
 
-    return id.size > 0 && feed_id_is_valid(id) && entry_key_begins(id, plan->prefix) &&
+    return id.size > 0 && feed_id_is_valid(id) && span_begins_with(id, plan->prefix) &&
            feed_text_is_valid(kind, ID_BYTES_MAX, false) &&
            (plan->kind.size == 0 || span_eq(kind, plan->kind));
 }
@@ -122,7 +122,7 @@ static void add_vote(const struct cleanup_plan *plan, const struct row *row, str
 static bool is_within(const struct entry_key *key, const struct entry_key *object)
 {
     return key->size > object->size &&
-           entry_key_begins(entry_key_span(key), entry_key_span(object));
+           span_begins_with(entry_key_span(key), entry_key_span(object));
 }
 
 enum choice { CHOICE_KEEP, CHOICE_UNDATED, CHOICE_REMOVE, CHOICE_READ_ON };

@@ -117,7 +117,7 @@ static bool is_dead(const struct link *link, uint64_t now_ms)
         return link->status.state != CONNECTION_HANDSHAKING &&
                link->status.state != CONNECTION_UNRESOLVED &&
                link->status.state != CONNECTION_REFUSED &&
-               now_ms >= later_ms(traffic->heard_ms, later_ms(link->changed_ms, link->opened_ms)) +
+               now_ms >= max_u64(traffic->heard_ms, max_u64(link->changed_ms, link->opened_ms)) +
                              ABANDONED_MS;
     return traffic->unanswered_ms != 0 &&
            now_ms >= traffic->unanswered_ms + upload_ms + 4 * allowance_ms(link) +
@@ -138,8 +138,7 @@ uint64_t link_maintain(struct link *link, uint64_t now_ms)
     }
     if (link->client == NULL || link_is_up(link))
         return CLOCK_NEVER;
-    return now_ms +
-           earlier_ms(OBSERVE_MIN_MS + (io_now_ms() - link->changed_ms) / 16, OBSERVE_MAX_MS);
+    return now_ms + min_u64(OBSERVE_MIN_MS + (io_now_ms() - link->changed_ms) / 16, OBSERVE_MAX_MS);
 }
 
 /* A refused client makes room, or the node would cut off others, which would connect again. */
@@ -193,7 +192,7 @@ uint64_t link_silence_ms(const struct link *link)
 {
     if (!link_is_up(link) || link_is_receiving(link))
         return 0;
-    return io_now_ms() - later_ms(client_traffic(link->client)->heard_ms, link->changed_ms);
+    return io_now_ms() - max_u64(client_traffic(link->client)->heard_ms, link->changed_ms);
 }
 
 static bool is_answering(const struct link *link)

@@ -212,9 +212,9 @@ static void spread(const struct apm2_panel *panel, struct pending *pending)
         return;
     pending->is_spread = true;
     pending->shown &= ~pending->awaiting;
-    pending_ask(
-        pending, other_seats(panel, pending),
-        is_awaited ? now_ms + earlier_ms(AWAIT_MS + now_ms - pending->began_ms, AWAIT_MAX_MS) : 0);
+    pending_ask(pending, other_seats(panel, pending),
+                is_awaited ? now_ms + min_u64(AWAIT_MS + now_ms - pending->began_ms, AWAIT_MAX_MS)
+                           : 0);
 }
 
 bool panel_send(struct apm2_panel *panel, const struct panel_request *request,
@@ -529,15 +529,15 @@ bool apm2_panel_next(struct apm2_panel *panel, struct apm2_reply *ret_reply)
 
 uint64_t panel_due_ms(const struct apm2_panel *panel)
 {
-    return earlier_ms(timer_heap_next_ms(&panel->pending.timers), panel->seats.maintain_ms);
+    return min_u64(timer_heap_next_ms(&panel->pending.timers), panel->seats.maintain_ms);
 }
 
 void apm2_panel_wait(struct apm2_panel *panel, int timeout_ms)
 {
     struct apm2_client *clients[IO_WAIT_MAX];
     uint64_t now_ms = io_now_ms(), due_ms = timer_heap_next_ms(&panel->pending.timers);
-    uint64_t idle_ms = earlier_ms(later_ms(due_ms, now_ms) - now_ms,
-                                  timeout_ms < 0 ? CLOCK_NEVER : (uint64_t)timeout_ms);
+    uint64_t idle_ms = min_u64(max_u64(due_ms, now_ms) - now_ms,
+                               timeout_ms < 0 ? CLOCK_NEVER : (uint64_t)timeout_ms);
 
     apm2_client_wait(clients, seats_clients(&panel->seats, clients),
                      idle_ms <= INT_MAX ? (int)idle_ms : -1);

@@ -51,7 +51,7 @@ void pending_ask(struct pending *pending, uint64_t seats, uint64_t at_ms)
 {
     for (uint32_t i = 0; i < pending->n_seats; i++)
         if (seats_have(seats, i))
-            pending->seats[i].ask_ms = earlier_ms(pending->seats[i].ask_ms, at_ms);
+            pending->seats[i].ask_ms = min_u64(pending->seats[i].ask_ms, at_ms);
 }
 
 void pending_schedule(struct pending_table *table, struct pending *pending)

@@ -181,7 +181,7 @@ void seats_maintain(struct seats *seats)
         seats->n_connects += is_new;
         if (link_is_up(link) && (is_new || link == first || !link_is_up(first)))
             client_follow(link->client);
-        seats->maintain_ms = earlier_ms(seats->maintain_ms, link_maintain(link, now_ms));
+        seats->maintain_ms = min_u64(seats->maintain_ms, link_maintain(link, now_ms));
         needs_spare |= link->client != NULL && !link_is_up(link) && !link->is_over_limit &&
                        now_ms >= link->changed_ms + SPARE_AFTER_MS;
     }
@@ -305,7 +305,7 @@ static void describe(const struct seats *seats, struct buf *text)
 
     for (uint32_t i = 0; i < seats->n; i++) {
         const char *trouble = link_trouble(seats->seated[i]);
-        trip_ms = later_ms(trip_ms, link_round_trip(seats->seated[i]).mean_us / 1000);
+        trip_ms = max_u64(trip_ms, link_round_trip(seats->seated[i]).mean_us / 1000);
         if (trouble == NULL || seats_have(done, i))
             continue;
         for (uint32_t k = i; k < seats->n; k++) {

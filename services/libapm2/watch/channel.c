@@ -121,7 +121,7 @@ static void enter(struct channel *channel, struct subscription *subscription)
     subscription->is_covered = subscription->is_judged = false;
     list_append(&channel->subscriptions, &subscription->link);
     channel->n_keys += subscription_n_keys(subscription);
-    channel->next = earlier_ms(channel->next, subscription->cursor.next);
+    channel->next = min_u64(channel->next, subscription->cursor.next);
     channel->needs_aim = true;
     task_soon(&channel->task);
 }
@@ -315,7 +315,7 @@ static void aim(struct channel *channel)
     for (struct subscription *at = first_of(channel); at != NULL; at = after(at)) {
         subscription_add_keys(at, &filter);
         wants_all |= subscription_n_keys(at) == 0;
-        channel->next = earlier_ms(channel->next, at->cursor.next);
+        channel->next = min_u64(channel->next, at->cursor.next);
         at->is_covered = true;
     }
     stream_aim(channel->stream, channel->next,

@@ -32,7 +32,7 @@ void holders_copy(const struct listing *listing, struct holders *ret_holders)
     while (holders.n < n_rows && listing_next_lease(listing, &cursor, &lease)) {
         holders.list[holders.n++] = new_holder(&lease);
         if (lease.is_over)
-            holders.over_since_ms = earlier_ms(holders.over_since_ms, lease.free_ms);
+            holders.over_since_ms = min_u64(holders.over_since_ms, lease.free_ms);
     }
     *ret_holders = holders;
 }

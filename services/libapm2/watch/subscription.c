@@ -121,7 +121,7 @@ struct stream_cursor subscription_cursor(const struct subscription *subscription
 
 uint64_t subscription_revision(const struct subscription *subscription)
 {
-    return later_ms(subscription->cursor.offset, subscription->next_offset) +
+    return max_u64(subscription->cursor.offset, subscription->next_offset) +
            subscription->cursor.next;
 }
 

@@ -78,7 +78,7 @@ static void subscribe(struct apm2_watch *watch, uint64_t n_records)
     if (watch->plan.is_from_now)
         plan.from =
             (struct stream_cursor){.epoch = watch->task.engine->cluster->epoch,
-                                   .next = n_records - earlier_ms(n_records, watch->plan.n_before)};
+                                   .next = n_records - min_u64(n_records, watch->plan.n_before)};
     if (watch->plan.is_from_now && plan.kind == STREAM_OBJECTS)
         plan.start = START_AT_TOKEN;
     if (watch->plan.ends_at_newest)
@@ -268,7 +268,7 @@ static void follow(struct apm2_watch *watch, uint64_t now_ms)
     subscription_check_lag(subscription, now_ms);
     if (subscription_has_failed(subscription))
         return;
-    max_ms = later_ms(max_ms, STREAM_OVERDUE_MS + engine_allowance_ms(watch->task.engine));
+    max_ms = max_u64(max_ms, STREAM_OVERDUE_MS + engine_allowance_ms(watch->task.engine));
     if (silence_ms < max_ms) {
         task_at(&watch->task, after_ms(now_ms, max_ms - silence_ms));
         return;
@@ -318,8 +318,7 @@ static uint64_t begin_by_ms(const struct apm2_watch *watch)
 {
     const struct engine *engine = watch->task.engine;
 
-    return after_ms(watch->begin_by_ms,
-                    earlier_ms(engine->stretch_max_ms, engine_stretch_ms(engine)));
+    return after_ms(watch->begin_by_ms, min_u64(engine->stretch_max_ms, engine_stretch_ms(engine)));
 }
 
 static void step(struct task *task, uint64_t now_ms)

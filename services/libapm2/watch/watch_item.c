@@ -31,16 +31,11 @@ static struct buf *put_name(struct watch_item *item, const char *name)
     return &item->json;
 }
 
-static struct span text_span(const char *text)
-{
-    return span_of(text, strlen(text));
-}
-
 static void put_text(struct watch_item *item, const char *name, const char *text)
 {
     struct buf *json = put_name(item, name);
 
-    (void)(text != NULL ? buf_json_string(json, text_span(text)) : buf_text(json, "null"));
+    (void)(text != NULL ? buf_json_string(json, span_of_text(text)) : buf_text(json, "null"));
 }
 
 static void put_u64(struct watch_item *item, const char *name, uint64_t value)
@@ -138,7 +133,7 @@ static void begin_change(struct watch_item *item, enum apm2_item_kind kind, stru
 
 void watch_item_of_holder(struct watch_item *item, const struct holder *holder)
 {
-    begin_change(item, APM2_ITEM_HELD, text_span(holder->resource), text_span(holder->name));
+    begin_change(item, APM2_ITEM_HELD, span_of_text(holder->resource), span_of_text(holder->name));
     put_u64(item, "token", item->shown.token = holder->token);
     put_hash(item, "lease_id", &holder->id);
     put_party(item, &holder->issuer, holder->member);
@@ -151,7 +146,7 @@ void watch_item_of_holder(struct watch_item *item, const struct holder *holder)
 
 void watch_item_of_free(struct watch_item *item, const char *resource)
 {
-    begin_change(item, APM2_ITEM_FREE, text_span(resource), span_of(NULL, 0));
+    begin_change(item, APM2_ITEM_FREE, span_of_text(resource), span_of(NULL, 0));
     end(item);
 }
 
@@ -209,7 +204,7 @@ static void put_object(struct watch_item *item, const char *change,
 
 void watch_item_of_object(struct watch_item *item, const struct apm2_object *object)
 {
-    begin(item, APM2_ITEM_OBJECT, text_span(object->name));
+    begin(item, APM2_ITEM_OBJECT, span_of_text(object->name));
     put_object(item, "present", object);
     end(item);
 }
@@ -217,7 +212,7 @@ void watch_item_of_object(struct watch_item *item, const struct apm2_object *obj
 void watch_item_of_objects_end(struct watch_item *item, const struct apm2_objects *objects,
                                const char *name, bool is_prefix)
 {
-    begin(item, is_prefix ? APM2_ITEM_LISTED : APM2_ITEM_FREE, text_span(is_prefix ? "" : name));
+    begin(item, is_prefix ? APM2_ITEM_LISTED : APM2_ITEM_FREE, span_of_text(is_prefix ? "" : name));
     put_text(item, "change", is_prefix ? "listed" : "absent");
     put_text(item, "namespace", item->space);
     put_text(item, is_prefix ? "prefix" : "name", name);

@@ -58,7 +58,7 @@ static bool read_types(const char *list, struct subscription_plan *plan,
             (void)snprintf(text, sizeof(text),
                            "no event type is named \"%.*s\"; `apm2 schema list` shows the names, "
                            "such as LeaseIssued",
-                           (int)earlier_ms(size, ID_BYTES_MAX), at);
+                           (int)min_u64(size, ID_BYTES_MAX), at);
             make_printable(text);
             return refuse(ret_detail, text);
         }

@@ -313,11 +313,6 @@ bool model_consents(const struct model *model, const struct model_version *versi
 /* The arguments for "%.*s". */
 #define SPAN_ARGS(span) (int)(span).size, (span).size > 0 ? (const char *)(span).data : ""
 
-static inline struct span span_of_text(const char *text)
-{
-    return span_of(text, strlen(text));
-}
-
 static inline bool span_begins(struct span name, struct span prefix)
 {
     return name.size >= prefix.size && span_eq(span_of(name.data, prefix.size), prefix);

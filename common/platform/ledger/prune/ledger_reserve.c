@@ -18,11 +18,6 @@ static const struct db_statement grow = {
            "(i % 256 * 7616 + 1)::int, 7616) FROM generate_series(0, $1::bigint - 1) AS i"};
 static const struct db_statement release = {.sql = "TRUNCATE disk_reserve"};
 
-static uint64_t lesser(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 enum apm_err ledger_reserve_fill(struct db_console *console, uint64_t state_bytes,
                                  uint64_t free_bytes, struct ledger_error *ret_error)
 {
@@ -33,7 +28,7 @@ enum apm_err ledger_reserve_fill(struct db_console *console, uint64_t state_byte
         err = ledger_console_numbers(console, (struct db_query){.statement = &measure}, 1, &held,
                                      ret_error);
     const uint64_t wanted =
-        state_bytes + (ledger / 8 < MARGIN_LEAST ? MARGIN_LEAST : lesser(ledger / 8, MARGIN_MOST));
+        state_bytes + (ledger / 8 < MARGIN_LEAST ? MARGIN_LEAST : min_u64(ledger / 8, MARGIN_MOST));
     if (err != APM_OK || held + PAGE_BYTES > wanted)
         return err;
     if (wanted - held > free_bytes / 2)

@@ -68,7 +68,7 @@ static bool is_subset(const struct authority *authority, const struct capability
     const struct rights rights = capability_rights(authority, above);
 
     return ends_in_time(plan, above) && rights_cover(&rights, &plan->rights) &&
-           capability_prefix_is_within(plan->prefix, capability_prefix(authority, above));
+           span_begins_with(plan->prefix, capability_prefix(authority, above));
 }
 
 static bool is_new(const struct authority *authority, const struct key *key)

@@ -9,17 +9,12 @@ _Static_assert(EVENT_LOGIN_MAX + sizeof(" (via  of )") + ID_BYTES_MAX + JOINT_NA
                    LOGIN_NAME_BYTES,
                "the longest name fits");
 
-static struct span text_span(const char *text)
-{
-    return span_of(text, strlen(text));
-}
-
 bool login_is_well_formed(const struct payload_KeyEnrolled *asked)
 {
     const struct login_id id = login_id_of(&asked->subject);
 
     return asked->from.size > 0 && asked->ttl_ms != 0 && key_name_is_valid(asked->login) &&
-           span_eq(asked->capability_id, text_span(id.text));
+           span_eq(asked->capability_id, span_of_text(id.text));
 }
 
 enum outcome login_judge_grant(const struct act *act, const struct capability_plan *plan)
@@ -49,11 +44,11 @@ struct span login_make_name(const struct authority *authority, const struct capa
         return span_of(room, 0);
     const struct joint_name member = member_of_capability(authority, plan->parent);
     const struct span parts[] = {plan->identity,
-                                 text_span(" (via "),
+                                 span_of_text(" (via "),
                                  capability_id(authority, &authority->capabilities[plan->parent]),
-                                 text_span(joint_name_is_set(&member) ? " of " : ""),
+                                 span_of_text(joint_name_is_set(&member) ? " of " : ""),
                                  joint_name_span(&member),
-                                 text_span(")")};
+                                 span_of_text(")")};
     for (size_t i = 0; i < N_ELEMENTS(parts); i++) {
         memcpy(room + size, parts[i].data, parts[i].size);
         size += parts[i].size;

@@ -21,8 +21,8 @@ static int compare_value(const struct objects *objects, const struct object *obj
 {
     uint32_t size = object->size <= operand.size ? object->size : (uint32_t)operand.size + 1;
 
-    return object_name_cmp(
-        object_cells_read(&objects->cells, object->first_cell, size, objects->scratch), operand);
+    return span_cmp(object_cells_read(&objects->cells, object->first_cell, size, objects->scratch),
+                    operand);
 }
 
 static int order_of(const struct authority *authority, uint32_t slot,
@@ -42,7 +42,7 @@ static int order_of(const struct authority *authority, uint32_t slot,
     case OBJECT_LEASE:
         break;
     }
-    return object_name_cmp(object_lease(authority, slot), edit->lease);
+    return span_cmp(object_lease(authority, slot), edit->lease);
 }
 
 static bool holds(const struct authority *authority, uint32_t slot, const struct object_edit *edit)
@@ -105,7 +105,7 @@ void object_ranges_add(struct object_ranges *ranges, const struct object_edit *e
 {
     uint32_t at = ranges->n++;
 
-    for (; at > 0 && object_name_cmp(ranges->list[at - 1].from, edit->name) > 0; at--)
+    for (; at > 0 && span_cmp(ranges->list[at - 1].from, edit->name) > 0; at--)
         ranges->list[at] = ranges->list[at - 1];
     ranges->list[at] = (struct name_range){edit->name, edit->to};
 }
@@ -126,9 +126,9 @@ static void make_disjoint(const struct object_ranges *ranges, struct object_rang
     ret_disjoint->n = 0;
     for (uint32_t i = 0; i < ranges->n; i++) {
         struct name_range rest = ranges->list[i];
-        if (object_name_cmp(covered, rest.from) > 0)
+        if (span_cmp(covered, rest.from) > 0)
             rest.from = covered;
-        if (rest.to.size > 0 && object_name_cmp(rest.from, rest.to) >= 0)
+        if (rest.to.size > 0 && span_cmp(rest.from, rest.to) >= 0)
             continue;
         ret_disjoint->list[ret_disjoint->n++] = rest;
         if (rest.to.size == 0)

@@ -24,7 +24,7 @@ static struct span prefix_of_range(const struct object_edit *edit)
     const struct span from = edit->name, to = edit->to;
     size_t n = 0;
 
-    if (to.size > 0 && object_name_cmp(to, from) <= 0)
+    if (to.size > 0 && span_cmp(to, from) <= 0)
         return from;
     while (n < from.size && n < to.size && from.data[n] == to.data[n])
         n++;

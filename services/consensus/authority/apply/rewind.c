@@ -41,11 +41,6 @@ struct rewind_walk rewind_begin(struct authority *authority, uint64_t time_ms)
     return (struct rewind_walk){.from_ms = authority->time_ms};
 }
 
-static uint64_t beyond(uint64_t time_ms, uint64_t limit_ms)
-{
-    return time_ms > limit_ms ? time_ms - limit_ms : 0;
-}
-
 /* Blocks end a bounded number of leases, so some may be over and still be here. They stay over. */
 static void move_lease(struct authority *authority, uint32_t slot, uint64_t from_ms)
 {
@@ -60,12 +55,12 @@ static void move_lease(struct authority *authority, uint32_t slot, uint64_t from
     }
     uint64_t free_at_ms = lease_free_after(authority, lease->expires_at_ms);
     uint64_t by_ms = free_at_ms <= from_ms
-                         ? beyond(free_at_ms, authority->time_ms)
-                         : beyond(lease->renewed_at_ms, authority->time_ms + REWIND_MARGIN_MS);
+                         ? minus_u64(free_at_ms, authority->time_ms)
+                         : minus_u64(lease->renewed_at_ms, authority->time_ms + REWIND_MARGIN_MS);
 
     if (by_ms > 0)
-        lease_set_term(authority, slot, beyond(lease->renewed_at_ms, by_ms),
-                       beyond(lease->expires_at_ms, by_ms));
+        lease_set_term(authority, slot, minus_u64(lease->renewed_at_ms, by_ms),
+                       minus_u64(lease->expires_at_ms, by_ms));
 }
 
 static void move_place(struct authority *authority, uint32_t slot, uint64_t from_ms)

@@ -76,7 +76,7 @@ static uint32_t *descend(const struct name_order *order, struct path *path, uint
 
     path->n = 0;
     while (*link != SLOT_NONE && *link != slot) {
-        int side = object_name_cmp(name, name_order_name(order, *link));
+        int side = span_cmp(name, name_order_name(order, *link));
         MUST(side != 0);
         link = step(order->nodes, path, link, side > 0);
     }
@@ -127,8 +127,8 @@ void name_order_remove(const struct name_order *order, uint32_t *root, uint32_t 
 
 bool name_range_has(const struct name_range *range, struct span name)
 {
-    return object_name_cmp(name, range->from) >= 0 &&
-           (range->to.size == 0 || object_name_cmp(name, range->to) < 0);
+    return span_cmp(name, range->from) >= 0 &&
+           (range->to.size == 0 || span_cmp(name, range->to) < 0);
 }
 
 static uint32_t count_before(const struct name_order *order, uint32_t slot, struct span name)
@@ -136,7 +136,7 @@ static uint32_t count_before(const struct name_order *order, uint32_t slot, stru
     uint32_t n = 0;
 
     while (slot != SLOT_NONE) {
-        bool is_before = object_name_cmp(name_order_name(order, slot), name) < 0;
+        bool is_before = span_cmp(name_order_name(order, slot), name) < 0;
         if (is_before)
             n += weight_of(order->nodes, order->nodes[slot].children[BEFORE]);
         slot = order->nodes[slot].children[is_before];
@@ -160,7 +160,7 @@ static void seek(struct name_cursor *cursor, uint32_t slot, struct span from)
     const struct name_order *order = cursor->order;
 
     while (slot != SLOT_NONE) {
-        bool is_before = from.size > 0 && object_name_cmp(name_order_name(order, slot), from) < 0;
+        bool is_before = from.size > 0 && span_cmp(name_order_name(order, slot), from) < 0;
         MUST(cursor->depth < NAME_ORDER_DEPTH_MAX);
         if (!is_before)
             cursor->path[cursor->depth++] = slot;
@@ -183,8 +183,7 @@ uint32_t name_cursor_next(struct name_cursor *cursor)
         return SLOT_NONE;
 
     uint32_t slot = cursor->path[cursor->depth - 1];
-    if (cursor->to.size > 0 &&
-        object_name_cmp(name_order_name(cursor->order, slot), cursor->to) >= 0)
+    if (cursor->to.size > 0 && span_cmp(name_order_name(cursor->order, slot), cursor->to) >= 0)
         return SLOT_NONE;
     cursor->depth--;
     seek(cursor, cursor->order->nodes[slot].children[AFTER], span_of(NULL, 0));

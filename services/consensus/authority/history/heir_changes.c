@@ -9,11 +9,6 @@
 /* After one block. This is as many as the slots that a block searches for released leases. */
 #define SHARES_CHECKED_MAX 16384u
 
-static uint64_t later(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* ---- keys ---- */
 
 static struct key_changes *changes_of(const struct authority *authority, const struct key *key)
@@ -106,7 +101,7 @@ static uint64_t room_since(const struct authority *authority, const struct capab
 {
     if (!follows_free_room(capability))
         return capability->heights.crossed_limit;
-    return later(capability->heights.last_full, authority->heir_changes->unchecked_height) + 1;
+    return max_u64(capability->heights.last_full, authority->heir_changes->unchecked_height) + 1;
 }
 
 /* ---- leases ---- */
@@ -117,7 +112,7 @@ static uint64_t heir_since(const struct authority *authority, const struct capab
     uint64_t since = changes_of(authority, &released->releaser)->moved_height;
 
     for (uint32_t at = heir; at != SLOT_NONE; at = authority->capabilities[at].parent)
-        since = later(since, room_since(authority, &authority->capabilities[at]));
+        since = max_u64(since, room_since(authority, &authority->capabilities[at]));
     return since;
 }
 
@@ -131,7 +126,7 @@ static uint64_t no_heir_since(const struct authority *authority, const struct ca
                                          .resource = lease_resource(authority, lease)};
     const uint32_t issuer = actor_find_newest(authority, &lease->issuer);
     uint64_t since =
-        later(released->heights.released, changes_of(authority, &lease->issuer)->ended_height);
+        max_u64(released->heights.released, changes_of(authority, &lease->issuer)->ended_height);
 
     if (issuer == SLOT_NONE)
         return since;
@@ -156,10 +151,10 @@ struct heir_answer heir_changes_ask(const struct authority *authority, const str
     const struct capability *released =
         &authority->capabilities[share_find_released(authority, lease->payer)];
     uint64_t since =
-        later(released->heights.released, changes_of(authority, &lease->issuer)->moved_height);
+        max_u64(released->heights.released, changes_of(authority, &lease->issuer)->moved_height);
 
     if (since < height)
-        since = later(since, heir != SLOT_NONE ? heir_since(authority, released, heir)
-                                               : no_heir_since(authority, released, lease));
+        since = max_u64(since, heir != SLOT_NONE ? heir_since(authority, released, heir)
+                                                 : no_heir_since(authority, released, lease));
     return (struct heir_answer){heir != SLOT_NONE, since < height ? since : height};
 }

@@ -9,17 +9,12 @@
 #include "services/consensus/authority/history/undo_log.h"
 #include "services/consensus/authority/history/undo_store.h"
 
-static uint64_t earlier(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* The smallest range that includes both. */
 static struct height_range joined(struct height_range a, struct height_range b)
 {
     if (a.to == 0 || b.to == 0)
         return a.to == 0 ? b : a;
-    return (struct height_range){earlier(a.from, b.from), a.to > b.to ? a.to : b.to};
+    return (struct height_range){min_u64(a.from, b.from), a.to > b.to ? a.to : b.to};
 }
 
 /* ---- capabilities ---- */
@@ -51,11 +46,11 @@ static struct indirect_end own_end(const struct authority *authority, const stru
         return end;
     const uint64_t released_height = authority->capabilities[released].heights.released;
     const struct heir_answer answer = heir_changes_ask(authority, lease);
-    const uint64_t known_height = earlier(answer.since_height, end.height);
+    const uint64_t known_height = min_u64(answer.since_height, end.height);
     if (known_height > released_height)
         end.unknown = (struct height_range){released_height, known_height};
     if (!answer.has_heir)
-        end.height = earlier(end.height, released_height);
+        end.height = min_u64(end.height, released_height);
     return end;
 }
 
@@ -132,7 +127,7 @@ void indirect_end_note_removal(struct authority *authority, uint32_t slot)
         note_member_removal(authority, slot);
     } else if (lease->n_members > 0) {
         struct former_term term = session_term(authority, &lease->id);
-        term.end.height = earlier(term.end.height, authority->undo->height);
+        term.end.height = min_u64(term.end.height, authority->undo->height);
         keep_past(authority, &lease->id, (struct past_session){term, lease->n_members});
     } else {
         const uint32_t past = find_past(authority, &lease->id);
@@ -153,10 +148,10 @@ struct indirect_end indirect_end_of_lease(const struct authority *authority, uin
     const struct former_term session =
         hash_is_zero(&lease->session) ? own : session_term(authority, &lease->session);
 
-    view->expires_at_ms = earlier(own.expires_at_ms, session.expires_at_ms);
-    view->free_at_ms = earlier(own.free_at_ms, session.free_at_ms);
-    view->over_at_ms = earlier(own.over_at_ms, session.over_at_ms);
+    view->expires_at_ms = min_u64(own.expires_at_ms, session.expires_at_ms);
+    view->free_at_ms = min_u64(own.free_at_ms, session.free_at_ms);
+    view->over_at_ms = min_u64(own.over_at_ms, session.over_at_ms);
     view->ttl_ms = session.ttl_ms;
-    return (struct indirect_end){earlier(own.end.height, session.end.height),
+    return (struct indirect_end){min_u64(own.end.height, session.end.height),
                                  joined(own.end.unknown, session.end.unknown)};
 }

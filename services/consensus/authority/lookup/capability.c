@@ -71,7 +71,7 @@ bool capability_may_cover(const struct authority *authority, uint32_t slot,
         (need->right.size == 0 && !capability_allows_type(capability, need->type)))
         return false;
     if (need->resource.size > 0 &&
-        !capability_prefix_is_within(need->resource, capability_prefix(authority, capability)))
+        !span_begins_with(need->resource, capability_prefix(authority, capability)))
         return false;
     return need->filter == NULL ||
            rights_filter_passes(need->filter, &authority->right_hashes[slot]);

@@ -51,12 +51,6 @@ static inline bool capability_allows_type(const struct capability *capability, e
     return (capability->types >> type & 1) != 0;
 }
 
-/* Does every resource with the prefix `part` also have the prefix `whole`? */
-static inline bool capability_prefix_is_within(struct span part, struct span whole)
-{
-    return part.size >= whole.size && span_eq(span_of(part.data, whole.size), whole);
-}
-
 /* Does one live capability of the actor cover type and resource (size 0: none)? */
 struct capability_need {
     uint32_t actor;

@@ -92,13 +92,13 @@ static void add_pick(struct object_walk *walk, uint32_t pick, struct span name)
     uint32_t low = 0, high = walk->n_picks;
 
     if (high == OBJECT_WALK_MAX) {
-        if (object_name_cmp(name, name_of_pick(walk, walk->picks[--high])) > 0)
+        if (span_cmp(name, name_of_pick(walk, walk->picks[--high])) > 0)
             return;
         walk->n_picks--;
     }
     while (low < high) {
         uint32_t middle = (low + high) / 2;
-        if (object_name_cmp(name_of_pick(walk, walk->picks[middle]), name) < 0)
+        if (span_cmp(name_of_pick(walk, walk->picks[middle]), name) < 0)
             low = middle + 1;
         else
             high = middle;
@@ -194,8 +194,8 @@ bool object_walk_next(struct object_walk *walk, struct object_fact *ret_fact)
         return false;
     walk->n_left--;
     if (has_pick &&
-        (pick == SLOT_NONE || object_name_cmp(name_of_pick(walk, walk->picks[walk->n_picks_given]),
-                                              name_of_pick(walk, pick)) < 0))
+        (pick == SLOT_NONE || span_cmp(name_of_pick(walk, walk->picks[walk->n_picks_given]),
+                                       name_of_pick(walk, pick)) < 0))
         pick = walk->picks[walk->n_picks_given++];
     else
         advance(walk);

@@ -53,7 +53,7 @@ static uint32_t count_up_to(const struct type_shelf *shelf, struct span name)
 
     while (low < high) {
         uint32_t middle = (low + high) / 2;
-        if (object_name_cmp(type_prefix(shelf->types[middle]), name) <= 0)
+        if (span_cmp(type_prefix(shelf->types[middle]), name) <= 0)
             low = middle + 1;
         else
             high = middle;

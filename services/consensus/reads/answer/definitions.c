@@ -1,4 +1,5 @@
 /* The registered versions of types and the names of keys, as executed here. */
+#include "common/platform/json/json_field.h"
 #include "common/pure/event/login.h"
 #include "services/consensus/reads/answer/answers.h"
 
@@ -9,23 +10,14 @@
 #include "services/consensus/authority/query/type_query.h"
 #include "services/consensus/query/query.h"
 
-static json_t *hex_json(struct span bytes)
-{
-    char *text = mem_new(2 * bytes.size + 1, 1);
-
-    hex_encode(bytes.data, bytes.size, text);
-    json_t *json = json_stringn_nocheck(text, 2 * bytes.size);
-    free(text);
-    return json;
-}
-
 static json_t *version_json(const struct version_view *version)
 {
     return json_pack(
         "{s:s%,s:s%,s:I,s:o,s:o,s:I,s:I,s:I,s:I,s:b,s:o*}", "prefix", version->prefix.data,
         version->prefix.size, "name", version->name.data, version->name.size, "version",
-        (json_int_t)version->number, "digest", hex_json(hash_span(&version->digest)),
-        "registered_by", hex_json(span_of(version->registrant.b, sizeof(version->registrant.b))),
+        (json_int_t)version->number, "digest", json_of_span_hex(hash_span(&version->digest)),
+        "registered_by",
+        json_of_span_hex(span_of(version->registrant.b, sizeof(version->registrant.b))),
         "registered_ms", (json_int_t)version->time_ms, "height", (json_int_t)version->height, "seq",
         (json_int_t)version->seq, "size", (json_int_t)version->bytes.size, "newest",
         version->is_newest, "retired", version->is_retired ? json_true() : NULL);
@@ -33,7 +25,7 @@ static json_t *version_json(const struct version_view *version)
 
 static json_t *key_json(const struct key *key)
 {
-    return hex_json(span_of(key->b, sizeof(key->b)));
+    return json_of_span_hex(span_of(key->b, sizeof(key->b)));
 }
 
 static json_t *approver_json(const struct approver_view *approver)
@@ -52,7 +44,7 @@ static json_t *approver_json(const struct approver_view *approver)
     if (!hash_is_zero(&approver->consent))
         json_object_set_new(json, "consent",
                             json_pack("{s:o,s:I}", "digest",
-                                      hex_json(hash_span(&approver->consent)), "expires_ms",
+                                      json_of_span_hex(hash_span(&approver->consent)), "expires_ms",
                                       (json_int_t)approver->consent_ends_ms));
     return json;
 }
@@ -65,9 +57,9 @@ static json_t *standing_json(const struct standing_view *standing)
         json_array_append_new(approvers, approver_json(&standing->approvers[i]));
     if (!hash_is_zero(&standing->proposed))
         proposal = json_pack(
-            "{s:o,s:o,s:I,s:I}", "digest", hex_json(hash_span(&standing->proposed)), "proposer",
-            key_json(&standing->proposer), "seq", (json_int_t)standing->proposal_seq, "expires_ms",
-            (json_int_t)standing->proposal_ends_ms);
+            "{s:o,s:o,s:I,s:I}", "digest", json_of_span_hex(hash_span(&standing->proposed)),
+            "proposer", key_json(&standing->proposer), "seq", (json_int_t)standing->proposal_seq,
+            "expires_ms", (json_int_t)standing->proposal_ends_ms);
     return json_pack("{s:o,s:I,s:o*}", "approvers", approvers, "votes_since",
                      (json_int_t)standing->votes_since, "proposal", proposal);
 }
@@ -95,7 +87,7 @@ static json_t *list_one(const struct authority *authority, const struct version_
     if (!authority_find_version(authority, choice, &version))
         return json_array();
     json_t *json = version_json(&version);
-    json_object_set_new(json, "definition", hex_json(version.bytes));
+    json_object_set_new(json, "definition", json_of_span_hex(version.bytes));
     if (wants_standing && authority_standing(authority, choice->space, version.place, &standing))
         json_object_set_new(json, "standing", standing_json(&standing));
     return json_pack("[o]", json);

@@ -1,4 +1,5 @@
 /* Leases, capabilities and actors, as executed here. */
+#include "common/platform/json/json_field.h"
 #include "services/consensus/reads/answer/answers.h"
 
 #include <sodium.h>
@@ -12,11 +13,6 @@
 static void set_span(json_t *object, const char *name, struct span text)
 {
     json_object_set_new(object, name, json_stringn((const char *)text.data, text.size));
-}
-
-static void set_u64(json_t *object, const char *name, uint64_t value)
-{
-    json_object_set_new(object, name, json_integer((json_int_t)value));
 }
 
 static uint64_t rules_in_force(const struct reads *reads)
@@ -49,9 +45,9 @@ enum apm_err query_account(const struct reads *reads, struct query_args *args, s
     json_t *body =
         json_pack("{s:b,s:I,s:I,s:s}", "known", is_known, "next_nonce", (json_int_t)nonce, "height",
                   (json_int_t)reads->driver->view.committed.height, "chain_id", chain.text);
-    set_u64(body, "rules_version", rules_in_force(reads));
-    set_u64(body, "bundle_expiry_heights_max",
-            reads->roster->genesis->parameters.bundle_expiry_heights_max);
+    json_set_u64(body, "rules_version", rules_in_force(reads));
+    json_set_u64(body, "bundle_expiry_heights_max",
+                 reads->roster->genesis->parameters.bundle_expiry_heights_max);
     return admin_body(body, ret_body);
 }
 
@@ -129,9 +125,9 @@ static enum apm_err page_end(struct page *page, json_t *more)
     if (more != NULL)
         (void)json_object_update_new(rest, more);
     if (page->next != 0)
-        set_u64(rest, "next", page->next);
+        json_set_u64(rest, "next", page->next);
     if (query_flag(page->args, "stale"))
-        set_u64(rest, "age_ms", reads_age_ms(page->reads));
+        json_set_u64(rest, "age_ms", reads_age_ms(page->reads));
     char *text = json_dumps(rest, JSON_COMPACT | JSON_EMBED);
     bool fits = text != NULL && buf_printf(page->body, "],%s}", text);
     free(text);
@@ -153,7 +149,7 @@ static json_t *queue_json(const struct authority *authority, const struct queue_
         json_t *place = json_object();
         set_span(place, "holder", places[i].holder);
         json_object_set_new(place, "lease_id", json_string(hash_to_text(&places[i].id).text));
-        set_u64(place, "since_ms", places[i].since_ms);
+        json_set_u64(place, "since_ms", places[i].since_ms);
         json_array_append_new(list, place);
     }
     return json_pack("{s:I, s:o}", "waiters", (json_int_t)n, "queue", list);
@@ -237,14 +233,14 @@ enum apm_err query_lease_scope(const struct reads *reads, struct query_args *arg
     question.resource = span_of(resource, strlen(resource));
     json_t *body = json_object();
     if (authority_find_scope(replica_authority(reads->replica), &question, &bytes))
-        set_u64(body, "prefix_bytes", bytes);
+        json_set_u64(body, "prefix_bytes", bytes);
     /* Only on request: clients of 0.1.1 compare whole answers, also those of older nodes. */
     if (query_flag(args, "terms")) {
         question.type = EVENT_LeaseRenewed;
         json_object_set_new(
             body, "may_renew",
             json_boolean(authority_may(replica_authority(reads->replica), &question)));
-        set_u64(body, "rules_version", rules_in_force(reads));
+        json_set_u64(body, "rules_version", rules_in_force(reads));
     }
     return admin_body(body, ret_body);
 }

@@ -37,11 +37,6 @@ static uint64_t silence_ms(const struct reads *reads)
     return clock_mono_ms() - last_ms;
 }
 
-static uint64_t longer(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms > b_ms ? a_ms : b_ms;
-}
-
 /* A block that is dated in the future is at least as old as its commit here. */
 static uint64_t tip_age_ms(const struct reads *reads)
 {
@@ -56,8 +51,8 @@ uint64_t reads_age_ms(const struct reads *reads)
 
     /* Blocks that are final and not executed, as when the database hangs. */
     if (reads->driver->view.executed_height < reads->final_height)
-        age_ms = longer(age_ms, clock_mono_ms() - reads->final_ms);
+        age_ms = max_u64(age_ms, clock_mono_ms() - reads->final_ms);
     if (is_behind(reads))
-        age_ms = longer(age_ms, tip_age_ms(reads));
+        age_ms = max_u64(age_ms, tip_age_ms(reads));
     return age_ms;
 }

@@ -56,7 +56,7 @@ static void set_range(const struct wire_page_request *request, struct object_que
         copy(request->from, question->from);
         copy(request->to, question->to);
     }
-    if (request->after.size > 0 && object_name_cmp(request->after, log_text(question->from)) >= 0)
+    if (request->after.size > 0 && span_cmp(request->after, log_text(question->from)) >= 0)
         copy_next(request->after, question->from);
 }
 

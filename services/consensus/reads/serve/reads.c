@@ -362,11 +362,6 @@ void reads_turn(struct reads *reads, uint64_t now_ms)
     lease_await_turn(reads, now_ms);
 }
 
-static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms < b_ms ? a_ms : b_ms;
-}
-
 static uint64_t line_deadline(const struct reads *reads, const struct fair_line *line,
                               uint64_t rest_until_ms)
 {
@@ -378,7 +373,7 @@ static uint64_t line_deadline(const struct reads *reads, const struct fair_line 
             continue; /* the store's or the signer's answer wakes us */
         if (is_current(reads, read))
             return rest_until_ms; /* the last turn used up its time */
-        due_ms = earlier(due_ms, patience_end_ms(reads, read));
+        due_ms = min_u64(due_ms, patience_end_ms(reads, read));
     }
     return due_ms;
 }
@@ -386,10 +381,10 @@ static uint64_t line_deadline(const struct reads *reads, const struct fair_line 
 uint64_t reads_deadline(const struct reads *reads)
 {
     uint64_t due_ms =
-        earlier(read_rounds_deadline_ms(&reads->rounds), parked_deadline_ms(reads->parked));
+        min_u64(read_rounds_deadline_ms(&reads->rounds), parked_deadline_ms(reads->parked));
 
-    due_ms = earlier(due_ms, line_deadline(reads, &reads->by_name, reads->by_name_rest_until_ms));
-    due_ms = earlier(due_ms, line_deadline(reads, &reads->to_sign, reads->by_name_rest_until_ms));
-    due_ms = earlier(due_ms, line_deadline(reads, &reads->lists, reads->rest_until_ms));
-    return earlier(due_ms, line_deadline(reads, &reads->from_store, reads->rest_until_ms));
+    due_ms = min_u64(due_ms, line_deadline(reads, &reads->by_name, reads->by_name_rest_until_ms));
+    due_ms = min_u64(due_ms, line_deadline(reads, &reads->to_sign, reads->by_name_rest_until_ms));
+    due_ms = min_u64(due_ms, line_deadline(reads, &reads->lists, reads->rest_until_ms));
+    return min_u64(due_ms, line_deadline(reads, &reads->from_store, reads->rest_until_ms));
 }

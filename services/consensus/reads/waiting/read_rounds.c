@@ -19,11 +19,6 @@ uint64_t read_rounds_join(struct read_rounds *rounds)
     return rounds->wanted;
 }
 
-static uint64_t lower(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static bool is_asking(const struct read_rounds *rounds)
 {
     return rounds->asking.number != 0;
@@ -36,7 +31,7 @@ static uint64_t next_round_ms(const struct read_rounds *rounds)
     const uint64_t pause_ms = rounds->n_served >= ROUND_CROWD ? rounds->delays_ms : 0;
 
     return rounds->asking.began_ms +
-           (pause_ms > ROUND_PACE_MS ? lower(pause_ms, ROUND_PACE_MAX_MS) : ROUND_PACE_MS);
+           (pause_ms > ROUND_PACE_MS ? min_u64(pause_ms, ROUND_PACE_MAX_MS) : ROUND_PACE_MS);
 }
 
 static void note_duration(struct read_rounds *rounds, uint64_t now_ms)
@@ -44,9 +39,9 @@ static void note_duration(struct read_rounds *rounds, uint64_t now_ms)
     const uint64_t took_ms = now_ms - rounds->asking.began_ms;
 
     rounds->is_timed = false;
-    rounds->quickest_ms = lower(rounds->quickest_ms, took_ms);
+    rounds->quickest_ms = min_u64(rounds->quickest_ms, took_ms);
     rounds->delays_ms =
-        rounds->delays_ms * 7 / 8 + lower(took_ms - rounds->quickest_ms, ROUND_PACE_MAX_MS);
+        rounds->delays_ms * 7 / 8 + min_u64(took_ms - rounds->quickest_ms, ROUND_PACE_MAX_MS);
 }
 
 static bool may_begin(const struct read_rounds *rounds, uint64_t now_ms)

@@ -379,8 +379,7 @@ static void wish_to_create(struct job *job, const Etcd__WatchCreate *asked)
                         .watcher = etcd_watcher_new(&job->request, asked),
                         .revision = (uint64_t)asked->start_revision};
 
-    if (end.size > 0 && !span_eq(end, span_of("", 1)) &&
-        etcd_value_cmp(etcd_span(asked->key), end) >= 0)
+    if (end.size > 0 && !span_eq(end, span_of("", 1)) && span_cmp(etcd_span(asked->key), end) >= 0)
         wish.flaw = "mvcc: watcher range is empty";
     if (asked->start_revision < 0)
         wish.flaw = negative.detail;

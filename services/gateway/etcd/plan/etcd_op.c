@@ -61,14 +61,6 @@ bool etcd_op_is_serializable(const struct etcd_op *op)
     return op->get.is_serializable || branches[0].n + branches[1].n > 0;
 }
 
-int etcd_value_cmp(struct span a, struct span b)
-{
-    size_t common = a.size < b.size ? a.size : b.size;
-    int order = common > 0 ? memcmp(a.data, b.data, common) : 0;
-
-    return order != 0 ? order : u64_cmp(a.size, b.size);
-}
-
 static int order_of(const struct etcd_compare *compare, const struct apm2_object *object,
                     const char *prefix)
 {
@@ -76,7 +68,7 @@ static int order_of(const struct etcd_compare *compare, const struct apm2_object
 
     switch (compare->target) {
     case ETCD_VALUE:
-        return etcd_value_cmp(span_of(object->value, object->value_size), compare->value);
+        return span_cmp(span_of(object->value, object->value_size), compare->value);
     case ETCD_VERSION:
         number = (int64_t)object->n_changes;
         break;

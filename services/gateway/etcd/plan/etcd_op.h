@@ -79,7 +79,4 @@ bool etcd_op_is_serializable(const struct etcd_op *op);
 bool etcd_compare_holds(const struct etcd_compare *compare, const struct apm2_object *object,
                         const char *prefix);
 
-/* Byte by byte; a value that begins another one comes first. */
-int etcd_value_cmp(struct span a, struct span b);
-
 #endif

@@ -21,7 +21,7 @@ static int order_by(enum etcd_sort sort, const struct apm2_object *a, const stru
     case ETCD_BY_MOD:
         return u64_cmp(a->revision, b->revision);
     case ETCD_BY_VALUE:
-        return etcd_value_cmp(span_of(a->value, a->value_size), span_of(b->value, b->value_size));
+        return span_cmp(span_of(a->value, a->value_size), span_of(b->value, b->value_size));
     }
     return 0;
 }

@@ -1,4 +1,5 @@
 /* Round trips, backoff, the window, and failover on slow networks. */
+#include "common/pure/base/ids.h"
 #include "services/libapm2/engine/retry.h"
 #include "services/libapm2/engine/window.h"
 #include "tests/support/unit.h"
@@ -30,8 +31,8 @@ START_TEST(pauses_grow_and_differ)
 
     for (uint32_t i = 0; i < 2000; i++) {
         uint64_t pause_ms = backoff_ms(10, 2, 1000);
-        least_ms = earlier_ms(least_ms, pause_ms);
-        most_ms = later_ms(most_ms, pause_ms);
+        least_ms = min_u64(least_ms, pause_ms);
+        most_ms = max_u64(most_ms, pause_ms);
     }
     ck_assert_uint_eq(least_ms, 20);
     ck_assert_uint_eq(most_ms, 40);
@@ -68,7 +69,7 @@ static uint64_t run_rounds(struct window *window, uint64_t *now_ms, uint64_t bas
             window->n_used = window->size;
             window_on_outcome(window, 1, sent_ms, *now_ms);
         }
-        longest_ms = round < 20 ? 0 : later_ms(longest_ms, latency_ms);
+        longest_ms = round < 20 ? 0 : max_u64(longest_ms, latency_ms);
     }
     return longest_ms;
 }

@@ -1,4 +1,5 @@
 /* succession: genesis is enough to find out what strangers made up about the validators. */
+#include "common/platform/json/json_field.h"
 #include "tests/support/good_proofs.h"
 #include "tests/support/unit.h"
 
@@ -69,14 +70,14 @@ static json_t *proof_json(const struct epoch_proof *proof)
 {
     static uint8_t bytes[EPOCH_PROOF_BYTES_MAX];
 
-    return succession_proof_json(span_of(bytes, epoch_proof_encode(proof, bytes, sizeof(bytes))));
+    return json_of_span_hex(span_of(bytes, epoch_proof_encode(proof, bytes, sizeof(bytes))));
 }
 
 static json_t *card_json(const struct card *card)
 {
     uint8_t record[CARD_BYTES_MAX];
 
-    return succession_proof_json(span_of(record, card_to_record(card, record)));
+    return json_of_span_hex(span_of(record, card_to_record(card, record)));
 }
 
 static bool reads(json_t *news)

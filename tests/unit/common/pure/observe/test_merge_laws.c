@@ -190,7 +190,7 @@ static void check_values(uint32_t stage)
             &object, RANGE_VALUE,
             &(struct wire_state_entry){.space = name.space, .id = name.id, .kind = name.kind});
         for (uint32_t at = map_place(entry_key_span(&object));
-             at < map.n && entry_key_begins(map.rows[at]->key, entry_key_span(&object)); at++) {
+             at < map.n && span_begins_with(map.rows[at]->key, entry_key_span(&object)); at++) {
             n_parts += check_row(&value, map.rows[at]);
             if (map.rows[at]->entry.op == REPORT_PUT)
                 totals = entry_sum(totals, map.rows[at]->entry.total);

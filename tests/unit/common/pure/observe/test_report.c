@@ -29,7 +29,7 @@ START_TEST(a_flaw_of_an_item_is_named)
                                 text(items[_i].value), text(items[_i].file)});
 
     ck_assert((flaw == NULL) == (items[_i].flaw == NULL));
-    ck_assert(entry_key_begins(text(flaw), text(items[_i].flaw)));
+    ck_assert(span_begins_with(text(flaw), text(items[_i].flaw)));
     ck_assert_str_eq(report_right(items[_i].op),
                      items[_i].op == REPORT_REMOVE ? "observe/remove" : "observe/put");
 }

@@ -65,8 +65,8 @@ START_TEST(a_range_has_the_names_of_exactly_its_keys)
             continue;
         n_wrong += !span_eq(span_of(again, etcd_name_to_key(prefix, name.text, again)), key);
         range = etcd_range_of(prefix, from, end, room);
-        bool is_inside = etcd_value_cmp(key, from) >= 0 &&
-                         (etcd_value_cmp(key, end) < 0 || span_eq(end, span_of("", 1)));
+        bool is_inside =
+            span_cmp(key, from) >= 0 && (span_cmp(key, end) < 0 || span_eq(end, span_of("", 1)));
         n_wrong += etcd_range_has(&range, name.text) != is_inside;
         n_inside += is_inside;
         if (!is_inside)
