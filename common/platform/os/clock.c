@@ -35,3 +35,11 @@ uint64_t clock_wall_ms(void)
 {
     return read_us(CLOCK_REALTIME) / 1000u;
 }
+
+void clock_sleep_ms(uint64_t duration_ms)
+{
+    const struct timespec duration = {(time_t)(duration_ms / 1000),
+                                      (long)(duration_ms % 1000) * 1000000};
+
+    (void)nanosleep(&duration, NULL);
+}

@@ -19,4 +19,6 @@ uint64_t clock_boot_ms(void);
 uint64_t clock_wall_ms(void);
 uint64_t clock_wall_us(void);
 
+/* Blocks the thread, so it is for commands and not for an event loop. A signal ends it early. */
+void clock_sleep_ms(uint64_t duration_ms);
 #endif

@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/supervisor.h"
@@ -21,7 +20,7 @@
 #define ANEW_MS 5000u
 /* Each node is tried, even if a silent one has used up the time. */
 #define LAST_TRY_MS 250u
-#define PAUSE_NS 100000000L
+#define PAUSE_MS 100u
 /* One that loads many blocks is waited for so long. */
 #define LOADING_MS 10000u
 
@@ -164,7 +163,7 @@ enum apm_err ask_one(const struct cluster_node *node, const struct question *que
         err = admin_ask(&on_wire, &text);
     const uint64_t deadline_ms = clock_mono_ms() + ANEW_MS;
     while (clock_mono_ms() < deadline_ms && is_beginning_anew(node, service_of(question), err)) {
-        (void)nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+        clock_sleep_ms(PAUSE_MS);
         buf_clear(&text);
         err = admin_ask(&on_wire, &text);
     }
@@ -194,7 +193,7 @@ enum apm_err ask_when_loaded(const struct invocation *invocation, const char *ve
     enum apm_err err = ask(invocation, verb, args, ret_body, ret_error);
 
     while (err == APM_ERR_NOT_CURRENT && clock_mono_ms() < end_ms) {
-        (void)nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+        clock_sleep_ms(PAUSE_MS);
         *ret_error = (struct command_error){0};
         err = ask(invocation, verb, args, ret_body, ret_error);
     }

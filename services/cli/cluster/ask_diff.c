@@ -1,18 +1,15 @@
 #include "services/cli/cluster/ask_diff.h"
 
-#include <time.h>
-
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
 #define CONNECT_MS 5000u
-#define PAUSE_NS 250000000L
+#define PAUSE_MS 250u
 
 enum apm_err ask_diff(const struct invocation *invocation, const char *peer, const char *space,
                       json_t **ret_body, struct command_error *ret_error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     const uint64_t deadline_ms = clock_mono_ms() + CONNECT_MS;
     json_t *args = json_pack("{s:s, s:s}", "peer", peer, "namespace", space);
     const struct request request = {"anti-entropy", "diff", args};
@@ -22,7 +19,7 @@ enum apm_err ask_diff(const struct invocation *invocation, const char *peer, con
            clock_mono_ms() < deadline_ms) {
         json_decref(*ret_body);
         *ret_body = NULL;
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
         err = ask_service(invocation, &request, ret_body, ret_error);
     }
     json_decref(args);

@@ -4,15 +4,15 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/explain.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/lock.h"
 #include "common/platform/os/new_file.h"
 
-#define LOCK_PAUSE_NS 20000000L
+#define LOCK_PAUSE_MS 20u
 #define LOCK_TRIES 250u
 
 const char *contexts_path(void)
@@ -94,14 +94,13 @@ static json_t *load_or_begin(void)
 /* Two commands at once must not both find a name free, nor lose what the other wrote. */
 static bool lock_file(struct lock *ret_lock)
 {
-    const struct timespec pause = {0, LOCK_PAUSE_NS};
     char folder[CLUSTER_PATH_MAX], path[CLUSTER_PATH_MAX + 16];
     if (!cluster_files_contexts_dir(folder) || file_make_dirs(folder) != APM_OK)
         return false;
     (void)snprintf(path, sizeof(path), "%s/contexts.lock", folder);
     enum apm_err err = lock_take(path, ret_lock, NULL);
     for (uint32_t i = 0; i < LOCK_TRIES && err == APM_ERR_FENCED; i++) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(LOCK_PAUSE_MS);
         err = lock_take(path, ret_lock, NULL);
     }
     return err == APM_OK;

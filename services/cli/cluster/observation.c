@@ -1,7 +1,6 @@
 #include "services/cli/cluster/observation.h"
 
 #include <stdlib.h>
-#include <time.h>
 #include <stdio.h>
 
 #include "common/platform/os/clock.h"
@@ -17,7 +16,7 @@
 /* When the validators change, anti-entropy begins anew on all nodes at once. */
 #define ANEW_MS 4000u
 #define TRIES_MAX 4u
-#define PAUSE_NS 100000000L
+#define PAUSE_MS 100u
 
 static enum apm_err exchange(const struct cluster_node *node, struct admin_exchange *what,
                              struct buf *ret_frame, struct command_error *error)
@@ -98,7 +97,6 @@ static enum apm_err exchange_patiently(const struct invocation *invocation,
                                        const struct cluster *cluster, struct admin_exchange *what,
                                        struct buf *ret_frame, struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     uint64_t end_ms = clock_mono_ms() + ANEW_MS;
 
     for (;;) {
@@ -111,7 +109,7 @@ static enum apm_err exchange_patiently(const struct invocation *invocation,
         if (!may_pass || clock_mono_ms() >= end_ms)
             return err;
         buf_clear(ret_frame);
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
 }
 

@@ -1,7 +1,6 @@
 #include "services/cli/cluster/service_verb.h"
 
 #include <stdio.h>
-#include <time.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/service/program.h"
@@ -12,7 +11,7 @@
 #include "services/cli/output/output_text.h"
 
 #define VERB_TIMEOUT_MS 30000u
-#define PAUSE_NS 20000000L
+#define PAUSE_MS 20u
 #define STAYS_UP_MS 1000u
 
 _Static_assert(NODE_SERVICES_MAX == NODE_SERVICE_END, "commands.def knows how many there are");
@@ -227,7 +226,6 @@ static enum apm_err look(struct task *task, bool *ret_all, struct command_error 
 
 static enum apm_err wait_for_it(struct task *task, struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     for (bool is_all = false;;) {
         enum apm_err err = look(task, &is_all, error);
         if (err != APM_OK || is_all)
@@ -239,7 +237,7 @@ static enum apm_err wait_for_it(struct task *task, struct command_error *error)
             command_hint(error, "apm2 service list --node %s", task->node);
             return APM_ERR_TIMED_OUT;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
 }
 

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/admin.h"
 #include "common/pure/wire/wire.h"
@@ -22,7 +23,7 @@
 #define ANSWER_BYTES_MAX (192u * KIB)
 #define ANSWER_TIMEOUT_S 5
 #define LAUNCH_TRIES 50u
-#define LAUNCH_PAUSE_NS 100000000L
+#define LAUNCH_PAUSE_MS 100u
 
 static int dial(const char *dir)
 {
@@ -255,11 +256,10 @@ _Noreturn static void become_watcher(const struct cluster *cluster, const struct
 
 static bool await_watcher(const char *dir)
 {
-    const struct timespec pause = {0, LAUNCH_PAUSE_NS};
     for (uint32_t i = 0; i < LAUNCH_TRIES; i++) {
         if (watcher_is_running(dir))
             return true;
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(LAUNCH_PAUSE_MS);
     }
     return false;
 }

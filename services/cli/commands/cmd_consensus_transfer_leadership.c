@@ -1,5 +1,4 @@
 #include <stdio.h>
-#include <time.h>
 
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
@@ -9,7 +8,7 @@
 #define TRANSFER_TIMEOUT_MS 10000u
 #define ASK_AGAIN_MS 1000u
 #define LEADER_TIMEOUT "1s"
-#define PAUSE_NS 10000000L
+#define PAUSE_MS 10u
 
 struct transfer {
     struct invocation invocation;
@@ -97,7 +96,6 @@ static bool is_going_round(const struct transfer *transfer, const json_t *status
 static enum apm_err await_leader(const struct transfer *transfer, json_t **ret_status,
                                  struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     uint64_t timeout_ms = 0, asked_ms = clock_mono_ms();
     enum apm_err err =
         parse_timeout(&transfer->invocation, TRANSFER_TIMEOUT_MS, &timeout_ms, error);
@@ -126,7 +124,7 @@ static enum apm_err await_leader(const struct transfer *transfer, json_t **ret_s
             err = ask_transfer(transfer, status, error);
         }
         json_decref(status);
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
     return err;
 }

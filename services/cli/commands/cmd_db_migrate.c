@@ -1,5 +1,4 @@
 #include <stdio.h>
-#include <time.h>
 
 #include "common/platform/db/conninfo.h"
 #include "common/platform/db/migrate.h"
@@ -17,12 +16,6 @@ static void on_applied(void *context, const struct migration *migration)
         (void)printf("applied %s\n", migration->name);
 }
 
-static void pause_ms(long ms)
-{
-    struct timespec pause = {ms / 1000, (ms % 1000) * 1000000};
-    (void)nanosleep(&pause, NULL);
-}
-
 /* A database that is still starting or recovering is waited for. */
 static enum apm_err migrate(const struct invocation *invocation,
                             const struct db_console_setup *setup, struct migrate_report *ret_report)
@@ -34,7 +27,7 @@ static enum apm_err migrate(const struct invocation *invocation,
         if (err != APM_ERR_DB_UNREACHABLE || clock_mono_ms() + RETRY_MS > deadline_ms ||
             conninfo_check(setup->conninfo, NULL) != APM_OK)
             return err;
-        pause_ms(RETRY_MS);
+        clock_sleep_ms(RETRY_MS);
     }
 }
 

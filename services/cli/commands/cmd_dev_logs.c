@@ -3,16 +3,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/program.h"
 #include "services/cli/cluster/cluster.h"
 #include "services/cli/cluster/process.h"
 #include "services/cli/line/parse_value.h"
 
-#define FOLLOW_PAUSE_NS 200000000L
+#define FOLLOW_PAUSE_MS 200u
 #define CHUNK_BYTES (64u * KIB)
 #define LOG_NAMES (NODE_SERVICE_END + 3u)
 #define LOGS_MAX (LOG_NAMES * VALIDATORS_MAX)
@@ -114,13 +114,12 @@ static uint32_t list_logs(const struct invocation *invocation, const struct clus
 /* Until Ctrl-C, or until nobody reads any more. */
 static void follow(struct log_file *logs, uint32_t n, char *chunk, bool has_colour)
 {
-    const struct timespec pause = {0, FOLLOW_PAUSE_NS};
     for (;;) {
         for (uint32_t i = 0; i < n; i++)
             print_new(&logs[i], chunk, has_colour);
         if (fflush(stdout) != 0)
             return;
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(FOLLOW_PAUSE_MS);
     }
 }
 

@@ -1,6 +1,6 @@
 #include <stdio.h>
-#include <time.h>
 
+#include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/line/confirm.h"
@@ -33,7 +33,7 @@ static enum apm_err await_result(const struct invocation *invocation, const json
         show(json_object_get(*ret_answer, "progress"));
         json_decref(*ret_answer);
         *ret_answer = NULL;
-        (void)nanosleep(&(struct timespec){0, PAUSE_MS * 1000000}, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
     if (say_has_progress())
         say_progress("%s", "");

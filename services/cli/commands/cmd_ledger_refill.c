@@ -1,16 +1,16 @@
 #include <errno.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/platform/ledger/verify/verify_epoch.h"
+#include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/local_refill.h"
 #include "services/cli/output/output_text.h"
 
-#define PAUSE_NS 100000000L
+#define PAUSE_MS 100u
 
 typedef unsigned long long ull;
 
@@ -28,7 +28,7 @@ static enum apm_err await_node(const struct invocation *invocation, uint64_t *re
                          (ull)json_u64(answer, "floor"));
         json_decref(answer);
         answer = NULL;
-        (void)nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+        clock_sleep_ms(PAUSE_MS);
         err = ask(invocation, "refill", NULL, &answer, error);
         if (json_u64(answer, "blocks") > before)
             *ret_n_blocks = json_u64(answer, "blocks") - before;

@@ -1,6 +1,5 @@
 #include <signal.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "common/platform/db/db.h"
 #include "common/platform/ledger/backup/ledger_import.h"
@@ -128,13 +127,12 @@ static enum apm_err salvage(struct job *job, struct command_error *error)
 static enum apm_err repair(const struct ledger_import *plan, uint64_t patience_ms,
                            struct ledger_import_report *ret_report, struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_MS * 1000000};
     uint64_t deadline_ms = clock_mono_ms() + patience_ms;
     struct ledger_error why = {0};
     enum apm_err err;
     while ((err = ledger_repair(plan, ret_report, &why)) == APM_ERR_BUSY &&
            clock_mono_ms() < deadline_ms)
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     return ledger_advise(err, &why, error);
 }
 
@@ -191,7 +189,6 @@ static enum apm_err may_cut(void *context, uint64_t tip)
     struct copies *copies = context;
     struct command_error *error = copies->error;
     struct ledger_error why = {0};
-    const struct timespec pause = {0, PAUSE_MS * 1000000};
     uint64_t deadline_ms = clock_mono_ms() + LAST_COPIES_MS;
     while (copies->height < tip) {
         enum apm_err err =
@@ -201,7 +198,7 @@ static enum apm_err may_cut(void *context, uint64_t tip)
         else if (clock_mono_ms() > deadline_ms)
             return err;
         else
-            (void)nanosleep(&pause, NULL);
+            clock_sleep_ms(PAUSE_MS);
     }
     *error = (struct command_error){0};
     return ledger_advise(ledger_withhold_confirm(copies->withheld, &why), &why, error);

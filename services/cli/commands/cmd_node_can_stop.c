@@ -1,6 +1,6 @@
 #include <stdio.h>
-#include <time.h>
 
+#include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/governance/validator_rows.h"
 #include "services/cli/host/host_upgrade.h"
@@ -39,12 +39,11 @@ static struct census count(const json_t *before, const json_t *after)
 static enum apm_err watch(const struct invocation *invocation, uint64_t wait_ms,
                           struct census *ret_census, struct command_error *error)
 {
-    const struct timespec pause = {(time_t)(wait_ms / 1000), (long)(wait_ms % 1000) * 1000000};
     json_t *before = NULL, *after = NULL;
     enum apm_err err = validator_rows_read(invocation, &before, error);
 
     if (err == APM_OK) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(wait_ms);
         err = validator_rows_read(invocation, &after, error);
     }
     if (err == APM_OK)

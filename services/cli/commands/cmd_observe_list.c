@@ -1,7 +1,7 @@
 #include <stdio.h>
-#include <time.h>
 #include <stdlib.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "services/cli/cluster/known_namespace.h"
 #include "services/cli/cluster/observation.h"
@@ -16,7 +16,7 @@
 #define AUTHOR_COLUMN 1
 #define ROWS_AT_ONCE 1000u
 #define RECENT_REPORTS 4096u
-#define FOLLOW_PAUSE_NS 200000000
+#define FOLLOW_PAUSE_MS 200u
 
 static const char *const columns[] = {"cursor", "author", "seq",    "namespace",
                                       "kind",   "id",     "payload"};
@@ -81,12 +81,10 @@ static void print_new(struct listing *listing)
 /* Until Ctrl-C, or until nobody reads any more. */
 static bool wait_for_more(void *context)
 {
-    const struct timespec pause = {0, FOLLOW_PAUSE_NS};
-
     print_new(context);
     if (fflush(stdout) != 0)
         return false;
-    (void)nanosleep(&pause, NULL);
+    clock_sleep_ms(FOLLOW_PAUSE_MS);
     return true;
 }
 

@@ -1,6 +1,5 @@
 #include <stdarg.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
@@ -60,7 +59,6 @@ static void conclude_agreement(struct handshake *handshake, const char *word)
 static enum apm_err renew(struct handshake *handshake, struct command_error *error)
 {
     const struct request request = {"schema-registry", "renew", NULL};
-    const struct timespec pause = {0, PAUSE_MS * 1000000};
     uint64_t deadline_ms = clock_mono_ms() + RENEW_MS;
     json_t *body = NULL;
     enum apm_err err;
@@ -70,7 +68,7 @@ static enum apm_err renew(struct handshake *handshake, struct command_error *err
             err == APM_ERR_BUSY || err == APM_ERR_UNREACHABLE || err == APM_ERR_TIMED_OUT;
         if (!may_pass || clock_mono_ms() > deadline_ms)
             return err;
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
     *error = (struct command_error){0};
     handshake->n_in_force = json_u64(body, "in_force");

@@ -1,5 +1,4 @@
 #include <stdio.h>
-#include <time.h>
 
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
@@ -11,7 +10,7 @@
 #include "services/cli/output/state_progress.h"
 
 #define ASK_MS 5000u
-#define LOOK_NS 200000000
+#define LOOK_MS 200u
 #define WAIT_MS 600000u
 
 static enum apm_err ask_node(const struct cluster_node *node, const char *verb, const char *flag,
@@ -72,12 +71,11 @@ static json_t *look(const struct cluster_node *node, uint64_t goal)
 static enum apm_err follow(const struct cluster_node *node, uint64_t goal, uint64_t timeout_ms,
                            uint64_t *ret_height, struct command_error *error)
 {
-    const struct timespec pause = {0, LOOK_NS};
     uint64_t end_ms = clock_mono_ms() + timeout_ms;
     json_t *status = NULL;
 
     while ((status = look(node, goal)) == NULL && clock_mono_ms() < end_ms)
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(LOOK_MS);
     say_progress_end();
     if (status == NULL) {
         (void)command_fail(error, APM_ERR_UNDECIDED, "%s has not caught up yet", node->name);

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_json.h"
@@ -66,8 +66,6 @@ static enum apm_err look(const struct invocation *invocation, json_t **ret_overv
 /* Continues while no service answers, because that is when it is needed. */
 static void watch(const struct invocation *invocation)
 {
-    const struct timespec pause = {PAUSE_S, 0};
-
     for (;;) {
         struct command_error error = {0};
         json_t *overview = NULL;
@@ -76,7 +74,7 @@ static void watch(const struct invocation *invocation)
         else
             (void)say_error(invocation, &error);
         json_decref(overview);
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_S * UINT64_C(1000));
     }
 }
 

@@ -3,14 +3,13 @@
 #include <dirent.h>
 #include <jansson.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "common/platform/keys/genesis.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
 #include "services/cli/cluster/cluster.h"
 
-#define PAUSE_NS 100000000L
+#define PAUSE_MS 100u
 
 /* A comma separates hosts for libpq, and cannot be escaped. The others would have to be escaped
  * differently in each of the files that name the directory. */
@@ -71,7 +70,6 @@ static enum apm_err check_owner(const char *dir, struct command_error *error)
 static enum apm_err wait_for_lock(const char *dir, uint64_t timeout_ms, struct lock *ret_lock,
                                   struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     char path[CLUSTER_PATH_MAX + sizeof(CLUSTER_MARK) + 1];
     uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
     pid_t holder = 0;
@@ -87,7 +85,7 @@ static enum apm_err wait_for_lock(const char *dir, uint64_t timeout_ms, struct l
         if (!has_said)
             say_progress("process %d is starting the cluster in %s: waiting for it", (int)holder,
                          dir);
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
     (void)command_fail(error, APM_ERR_TIMED_OUT, "process %d is still starting the cluster in %s",
                        (int)holder, dir);

@@ -7,12 +7,11 @@
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
 
-#define PAUSE_NS 200000000L
+#define PAUSE_MS 200u
 
 bool dev_net_is_valid(const char *net)
 {
@@ -101,7 +100,6 @@ enum apm_err dev_ports_check_gateway(const char *address, struct command_error *
 
 enum apm_err dev_ports_check(const struct dev_ports *ports, struct command_error *ret_error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     uint64_t deadline_ms = clock_mono_ms() + ports->wait_ms;
     for (bool has_said = false;; has_said = true) {
         enum apm_err err = check_all(ports, ret_error);
@@ -109,7 +107,7 @@ enum apm_err dev_ports_check(const struct dev_ports *ports, struct command_error
             return err;
         if (!has_said)
             say_progress("%s: waiting for it to be free", ret_error->message);
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
 }
 
@@ -132,13 +130,12 @@ static int bind_name(const char *net)
 enum apm_err dev_net_claim(const char *net, uint64_t timeout_ms, struct lock *ret_lock,
                            struct command_error *ret_error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
     int fd = bind_name(net);
     if (fd < 0 && errno == EADDRINUSE)
         say_progress("another apm2 dev up is starting a cluster on %s: waiting for it", net);
     while (fd < 0 && errno == EADDRINUSE && clock_mono_ms() < deadline_ms) {
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
         fd = bind_name(net);
     }
     if (fd >= 0) {

@@ -34,12 +34,6 @@ struct node_sight {
     char why[160];  /* it is not healthy */
 };
 
-static void pause_a_little(void)
-{
-    const struct timespec pause = {0, PAUSE_MS * 1000000L};
-    (void)nanosleep(&pause, NULL);
-}
-
 static enum apm_err given_up(const struct cluster_node *node, const json_t *service,
                              struct command_error *error)
 {
@@ -353,7 +347,7 @@ enum apm_err dev_wait_started(const struct cluster *cluster, uint32_t index, uin
             return err;
         if (clock_mono_ms() > deadline_ms)
             return give_up(cluster, sights, timeout_ms, ret_error);
-        pause_a_little();
+        clock_sleep_ms(PAUSE_MS);
     }
 }
 
@@ -408,7 +402,7 @@ enum apm_err dev_wait_down(const char *dir, const struct invocation *names, uint
             command_hint(ret_error, "apm2 dev status");
             return APM_ERR_TIMED_OUT;
         }
-        pause_a_little();
+        clock_sleep_ms(PAUSE_MS);
     }
     return APM_OK;
 }

@@ -1,7 +1,6 @@
 #include "services/cli/governance/acts_submit.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
@@ -18,7 +17,7 @@
 #include "services/cli/submit/submit_session.h"
 
 #define OUTCOME_TIMEOUT_MS 30000u
-#define PAUSE_NS 50000000L
+#define PAUSE_MS 50u
 /* In hex, a piece has to fit the arguments of one query. */
 #define PIECE_BYTES (24u * KIB)
 #define PLAN_AGAIN "`apm2 namespace plan FILE` shows what is left to do"
@@ -203,7 +202,7 @@ static int submit_as_validator(const struct invocation *invocation, const struct
     free(writer.out);
     const uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
     while (err == APM_OK && !look_up(invocation, events->n, &outcomes)) {
-        (void)nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+        clock_sleep_ms(PAUSE_MS);
         if (clock_mono_ms() <= deadline_ms)
             continue;
         err = command_fail(&error, APM_ERR_UNDECIDED,

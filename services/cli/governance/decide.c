@@ -1,7 +1,5 @@
 #include "services/cli/governance/decide.h"
 
-#include <time.h>
-
 #include "common/platform/governance/notices.h"
 #include "common/platform/keys/card.h"
 #include "common/platform/os/clock.h"
@@ -26,7 +24,7 @@
 #define PROPOSAL_TTL_MS 604800000u /* a week */
 #define PROPOSAL_TTL_MIN_MS 1000u
 #define WAIT_TIMEOUT_MS 60000u
-#define PAUSE_NS 200000000L
+#define PAUSE_MS 200u
 
 /* What one node publishes is everywhere by then. */
 #define MEET_MS 2000u
@@ -145,7 +143,6 @@ static enum apm_err look(const struct invocation *invocation, const struct propo
 static enum apm_err await(const struct invocation *invocation, const struct proposal *proposal,
                           struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     uint64_t timeout_ms = 0;
     bool is_over = false;
     enum apm_err err = parse_timeout(invocation, WAIT_TIMEOUT_MS, &timeout_ms, error);
@@ -153,7 +150,7 @@ static enum apm_err await(const struct invocation *invocation, const struct prop
 
     while (err == APM_OK && !is_over) {
         struct command_error ignored = {0};
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
         if (look(invocation, proposal, &is_over, &ignored) == APM_OK && is_over)
             break;
         if (clock_mono_ms() > deadline_ms) {
@@ -449,7 +446,6 @@ static enum proposal_state look_again(const struct invocation *invocation,
 static enum proposal_state meet(const struct invocation *invocation, struct proposal *proposal,
                                 const struct board_places *mine)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     uint64_t began_ms = clock_mono_ms();
 
     for (;;) {
@@ -461,7 +457,7 @@ static enum proposal_state meet(const struct invocation *invocation, struct prop
         if (state == PROPOSAL_OVER || state == PROPOSAL_JOINING ||
             clock_mono_ms() >= began_ms + limit_ms)
             return state;
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
 }
 

@@ -1,7 +1,6 @@
 #include "services/cli/governance/move.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/platform/keys/membership.h"
 #include "common/platform/os/clock.h"
@@ -15,7 +14,7 @@
 
 /* A start, the visits of the others, and the node's first signatures. */
 #define AWAIT_MS 15000u
-#define PAUSE_NS 500000000L
+#define PAUSE_MS 500u
 
 struct move {
     struct cluster cluster;
@@ -138,7 +137,6 @@ static enum apm_err tell(const struct move *move, const struct token *other,
 
 static void await(const struct move *move)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     uint64_t end_ms = clock_mono_ms() + AWAIT_MS;
 
     while (!take_up_is_done(&move->node)) {
@@ -150,7 +148,7 @@ static void await(const struct move *move)
                           move->card.id);
             return;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
 }
 

@@ -1,7 +1,5 @@
 #include "services/cli/governance/removal.h"
 
-#include <time.h>
-
 #include "common/platform/os/clock.h"
 #include "common/pure/cert/cert.h"
 #include "common/pure/base/hash.h"
@@ -15,7 +13,7 @@
 /* A start takes less, but with a very long ledger. Who needs longer may not come at all. */
 #define START_MS 10000u
 #define FORCE_ASK_MS 2000u
-#define PAUSE_NS 200000000L
+#define PAUSE_MS 200u
 
 /* Without this one. ret_idle: one of the others that do not work; NULL: there is none. */
 static uint32_t count_working(const json_t *rows, const char *id, const char **ret_idle)
@@ -222,12 +220,11 @@ static bool must_wait(const struct invocation *invocation, const char *id, bool 
 
 void absence_await(const struct invocation *invocation, const char *id)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     uint64_t deadline_ms = clock_mono_ms() + START_MS;
 
     for (bool is_first = true; must_wait(invocation, id, is_first); is_first = false) {
         if (clock_mono_ms() >= deadline_ms)
             return;
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
 }

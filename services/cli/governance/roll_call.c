@@ -1,7 +1,6 @@
 #include "services/cli/governance/roll_call.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/platform/governance/proposal.h"
 #include "common/platform/keys/succession.h"
@@ -13,7 +12,7 @@
 #include "services/cli/output/output_text.h"
 
 #define ASK_MS 3000u
-#define PAUSE_NS 200000000L
+#define PAUSE_MS 200u
 /* The line before may have started the node. */
 #define STARTING_MS 10000u
 
@@ -47,13 +46,12 @@ static enum apm_err read_rows(struct roll *roll, struct command_error *error)
 static enum apm_err await_survey(const struct invocation *invocation, struct survey **ret_survey,
                                  struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     const uint64_t deadline_ms = clock_mono_ms() + STARTING_MS;
     enum apm_err err;
 
     while ((err = survey_begin(invocation, ret_survey, error)) == APM_ERR_UNREACHABLE &&
            clock_mono_ms() < deadline_ms)
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     return err;
 }
 

@@ -1,14 +1,12 @@
 #include "services/cli/governance/roll_call.h"
 
-#include <time.h>
-
 #include "common/platform/keys/succession.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/governance/standing.h"
 #include "services/cli/output/output_text.h"
 
-#define PAUSE_NS 200000000L
+#define PAUSE_MS 200u
 
 /* Longer than it takes to replace a few leaders. */
 #define STUCK_MS 30000u
@@ -27,7 +25,6 @@ static bool is_undecided(const struct survey *survey)
 static enum apm_err watch(const struct invocation *invocation, const struct survey *first,
                           bool *ret_decides, struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     const uint64_t deadline_ms = clock_mono_ms() + STUCK_MS;
 
     *ret_decides = !is_undecided(first);
@@ -36,7 +33,7 @@ static enum apm_err watch(const struct invocation *invocation, const struct surv
                       STUCK_MS / 1000);
     while (!*ret_decides && clock_mono_ms() < deadline_ms) {
         struct survey *survey = NULL;
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
         enum apm_err err = survey_begin(invocation, &survey, error);
         if (err != APM_OK)
             return err;

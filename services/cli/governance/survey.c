@@ -1,7 +1,6 @@
 #include "services/cli/governance/survey.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
@@ -9,7 +8,7 @@
 #include "services/cli/output/output_text.h"
 
 #define ASK_MS 3000u
-#define PAUSE_NS 200000000L
+#define PAUSE_MS 200u
 /* A node that has just been started is waited for so long. */
 #define LOADING_MS 10000u
 
@@ -23,7 +22,6 @@ void survey_end(struct survey *survey)
  * NULL: it does not answer. */
 static json_t *status_of(const struct cluster_node *node, const struct question *question)
 {
-    const struct timespec pause = {.tv_nsec = PAUSE_NS};
     uint64_t end_ms = clock_mono_ms() + LOADING_MS;
 
     for (;;) {
@@ -34,7 +32,7 @@ static json_t *status_of(const struct cluster_node *node, const struct question 
         if (!json_flag(status, "loading") || clock_mono_ms() >= end_ms)
             return status;
         json_decref(status);
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
 }
 

@@ -1,7 +1,6 @@
 #include "services/cli/governance/survivors.h"
 
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/platform/json/json_field.h"
@@ -17,7 +16,7 @@
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
 
-#define PAUSE_NS 200000000L
+#define PAUSE_MS 200u
 
 #define DEFAULT_REASON "the quorum is lost for good"
 #define TTL_MS 86400000u
@@ -93,7 +92,6 @@ static enum apm_err read_place(const struct survey *survey, struct recovery_plan
 static enum apm_err find_place(const struct invocation *invocation, bool until_rest,
                                struct recovery_plan *plan, struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     const uint64_t deadline_ms = clock_mono_ms() + SETTLE_MS;
     const uint64_t rested_ms = clock_mono_ms() + REST_MS;
 
@@ -112,7 +110,7 @@ static enum apm_err find_place(const struct invocation *invocation, bool until_r
         survey_end(survey);
         if (is_done)
             return err;
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
 }
 

@@ -1,7 +1,6 @@
 #include "services/cli/governance/survivors.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/succession.h"
@@ -14,7 +13,7 @@
 #include "services/cli/output/output_text.h"
 
 #define ASK_MS 3000u
-#define PAUSE_NS 200000000L
+#define PAUSE_MS 200u
 #define WAIT_TIMEOUT_MS 120000u
 /* For validators that were started a moment ago. */
 #define READY_MS 10000u
@@ -80,13 +79,12 @@ static void bring_to_all(const struct cluster *cluster, const struct recovery_pl
 static enum apm_err await_members(const struct invocation *invocation, const struct roll *roll,
                                   const struct recovery_plan *plan, struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     const uint64_t deadline_ms = clock_mono_ms() + READY_MS;
     enum apm_err err;
 
     while ((err = roll_check_members(invocation, roll, plan, error)) == APM_ERR_UNHEALTHY &&
            clock_mono_ms() < deadline_ms)
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     return err;
 }
 
@@ -111,7 +109,6 @@ static enum apm_err begin(const struct invocation *invocation, const struct roll
 static enum apm_err await_block(const struct invocation *invocation, uint64_t timeout_ms,
                                 const struct recovery_plan *plan, struct command_error *error)
 {
-    const struct timespec pause = {0, PAUSE_NS};
     const uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
     uint64_t bring_at_ms = 0;
 
@@ -129,7 +126,7 @@ static enum apm_err await_block(const struct invocation *invocation, uint64_t ti
             if (is_done)
                 return APM_OK;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
     (void)command_fail(error, APM_ERR_TIMED_OUT,
                        "the recovery is delivered, but its validators have not committed a block "

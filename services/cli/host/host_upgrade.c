@@ -1,7 +1,6 @@
 #include "services/cli/host/host_upgrade.h"
 
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
@@ -81,13 +80,6 @@ static bool is_needed(const json_t *status)
            json_u64(status, "active_validators") <= json_u64(status, "quorum_threshold");
 }
 
-static void pause_a_moment(void)
-{
-    const struct timespec pause = {0, PAUSE_MS * 1000000L};
-
-    (void)nanosleep(&pause, NULL);
-}
-
 enum apm_err host_upgrade_await_turn(const struct cluster_node *node, uint64_t *ret_n_working,
                                      struct command_error *ret_error)
 {
@@ -113,7 +105,7 @@ enum apm_err host_upgrade_await_turn(const struct cluster_node *node, uint64_t *
                          "apm2 consensus validators  # once all work: apm2 node upgrade");
             return ret_error->err;
         }
-        pause_a_moment();
+        clock_sleep_ms(PAUSE_MS);
     }
 }
 
@@ -143,7 +135,7 @@ enum apm_err host_upgrade_await_return(const struct cluster_node *node, uint64_t
             err = not_back(node, status, &silence, ret_error);
         json_decref(status);
         if (!is_back)
-            pause_a_moment();
+            clock_sleep_ms(PAUSE_MS);
     }
     return err;
 }

@@ -1,5 +1,4 @@
 /* From the request to the first vote: what is awaited, and who has to type what. */
-#include <time.h>
 
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
@@ -123,7 +122,6 @@ static enum apm_err look_patiently(const struct joiner *joiner, struct progress 
 enum apm_err joiner_follow(const struct invocation *invocation, const struct joiner *joiner,
                            struct command_error *ret_error)
 {
-    const struct timespec pause = {LOOK_MS / 1000, 0};
     struct progress progress = {.heard_ms = 0};
     uint64_t timeout_ms = 0;
     enum apm_err err = parse_timeout(invocation, APPROVAL_LIFE_MAX_MS, &timeout_ms, ret_error);
@@ -139,7 +137,7 @@ enum apm_err joiner_follow(const struct invocation *invocation, const struct joi
             command_hint(ret_error, "its request stands: the same command goes on waiting");
             break;
         }
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(LOOK_MS);
     }
     say_progress_end();
     return err;

@@ -1,7 +1,5 @@
 #include "services/cli/ledger/ledger_rebase.h"
 
-#include <time.h>
-
 #include "common/platform/os/clock.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
@@ -31,7 +29,7 @@ enum apm_err ledger_rebase(const struct invocation *invocation, uint64_t *ret_ba
         if (is_over)
             break;
         has_begun = has_begun || err == APM_OK;
-        (void)nanosleep(&(struct timespec){0, PAUSE_MS * 1000000}, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
     (void)command_fail(ret_error, APM_ERR_FAILED,
                        "the node could not copy its saved state into the database");

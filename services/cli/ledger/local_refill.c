@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
@@ -12,7 +11,7 @@
 
 #define ASK_MS 5000u
 #define TELL_MS 30000u
-#define PAUSE_NS 100000000L
+#define PAUSE_MS 100u
 /* The node may be fetching the same blocks. */
 #define RACES_MAX 100u
 
@@ -41,7 +40,7 @@ static void tell_consensus(const struct local_refill *job)
            ask_one(&node, &question, &answer, &ignored) == APM_OK) {
         floor = json_u64(answer, "floor");
         json_decref(answer);
-        (void)nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
     json_decref(args);
 }
@@ -55,7 +54,7 @@ static enum apm_err take_all(struct ledger_refill *refill, const char *path,
     for (uint32_t n_races = 0; err == APM_OK && ledger_refill_is_needed(refill);) {
         err = ledger_refill_from(refill, &source, error);
         if (err == APM_ERR_BUSY && n_races++ < RACES_MAX) {
-            (void)nanosleep(&(struct timespec){0, PAUSE_NS}, NULL);
+            clock_sleep_ms(PAUSE_MS);
             err = ledger_refill_look(refill, error);
         }
     }

@@ -1,7 +1,6 @@
 #include "services/cli/ledger/verify_height.h"
 
 #include <stdio.h>
-#include <time.h>
 
 #include "common/platform/os/clock.h"
 #include "common/pure/cert/cert.h"
@@ -79,7 +78,6 @@ static enum apm_err read_height(const struct db_console_setup *database, height_
 enum apm_err verify_height_await(const struct verify_height *plan, uint64_t *ret_height,
                                  struct command_error *ret_error)
 {
-    const struct timespec pause = {0, PAUSE_MS * 1000000};
     uint64_t height = 0, before = 0, moved_ms = clock_mono_ms();
     enum apm_err err;
 
@@ -94,7 +92,7 @@ enum apm_err verify_height_await(const struct verify_height *plan, uint64_t *ret
         if (say_has_progress())
             say_progress("the database has %llu of %llu blocks", (unsigned long long)height,
                          (unsigned long long)plan->wanted);
-        (void)nanosleep(&pause, NULL);
+        clock_sleep_ms(PAUSE_MS);
     }
     say_progress_end();
     if (err == APM_OK)
