@@ -97,6 +97,8 @@ enum wire_verdict wire_decode(struct span bytes, struct wire_message *ret_messag
 
 /* Reads one that must be of `id`, into a struct wire_<name>. */
 enum wire_verdict wire_decode_as(enum wire_id id, struct span bytes, void *ret_msg);
+/* The header within an encoded proposal. False: one of the two is malformed. */
+bool wire_header_of(struct span proposal, struct wire_header *ret_header);
 
 /* Prints {"id": ..., fields} for people (apm2 wire dump): at most `capacity`
  * bytes with the final 0; returns the length, cut with "..." if need be. */

@@ -198,3 +198,11 @@ enum wire_verdict wire_decode_as(enum wire_id id, struct span bytes, void *ret_m
         return WIRE_OK;
     return decode_by_table(id, bytes, ret_msg);
 }
+
+bool wire_header_of(struct span proposal, struct wire_header *ret_header)
+{
+    struct wire_proposal decoded;
+
+    return wire_decode_as(WIRE_proposal, proposal, &decoded) == WIRE_OK &&
+           wire_decode_as(WIRE_header, decoded.header, ret_header) == WIRE_OK;
+}

@@ -41,13 +41,9 @@ static uint32_t open_bundles(const struct shelf_load *load, const struct blobs *
 /* 0: its header cannot be read. */
 static uint64_t rules_of(const struct store_block *block)
 {
-    struct wire_proposal proposal;
     struct wire_header header;
 
-    return wire_decode_as(WIRE_proposal, block->proposal, &proposal) == WIRE_OK &&
-                   wire_decode_as(WIRE_header, proposal.header, &header) == WIRE_OK
-               ? header.rules_version
-               : 0;
+    return wire_header_of(block->proposal, &header) ? header.rules_version : 0;
 }
 
 static bool shelve(struct shelf_load *load, const struct store_committed *row,

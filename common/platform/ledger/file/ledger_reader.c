@@ -208,12 +208,9 @@ static enum apm_err check_end(struct ledger_reader *reader, const struct wire_ba
 
 static bool is_made_at(const struct wire_backup_block *block, uint64_t time_ms)
 {
-    struct wire_proposal proposal;
     struct wire_header header;
 
-    return wire_decode_as(WIRE_proposal, block->proposal, &proposal) == WIRE_OK &&
-           wire_decode_as(WIRE_header, proposal.header, &header) == WIRE_OK &&
-           header.time_ms == time_ms;
+    return wire_header_of(block->proposal, &header) && header.time_ms == time_ms;
 }
 
 enum apm_err ledger_reader_next(struct ledger_reader *reader, struct wire_message *ret_record,

@@ -28,12 +28,9 @@ static const struct db_statement clear_below = {
 static bool is_cited_otherwise(const struct history_chunk *chunk, struct span bytes)
 {
     const uint64_t after = chunk->from.height;
-    struct wire_proposal proposal;
     struct wire_header header;
 
-    if (wire_decode_as(WIRE_proposal, bytes, &proposal) != WIRE_OK ||
-        wire_decode_as(WIRE_header, proposal.header, &header) != WIRE_OK ||
-        header.prev_height == 0 || header.prev_height < after ||
+    if (!wire_header_of(bytes, &header) || header.prev_height == 0 || header.prev_height < after ||
         header.prev_height > chunk->to.height)
         return false;
     const struct hash root = header.prev_height == after

@@ -9,13 +9,9 @@
 
 uint64_t verify_epoch_of(const struct ledger_row *row)
 {
-    struct wire_proposal proposal;
     struct wire_header header;
 
-    return wire_decode_as(WIRE_proposal, row->proposal, &proposal) == WIRE_OK &&
-                   wire_decode_as(WIRE_header, proposal.header, &header) == WIRE_OK
-               ? header.rank.epoch
-               : 0;
+    return wire_header_of(row->proposal, &header) ? header.rank.epoch : 0;
 }
 
 static const char *find_fault(const struct epoch_proof *proof, const struct epoch_root *root,
