@@ -59,8 +59,6 @@ void backup_turn(struct exporter *exporter);
 /* serve.c: the answers. */
 extern const struct http_route exporter_routes[];
 extern const struct admin_query exporter_queries[];
-/* The snapshot as of now, and what to think of it. */
-void exporter_look(struct exporter *exporter, struct verdict *ret_verdict);
 
 /* exporter.c: what the frame calls. */
 enum apm_err exporter_start(void *state, struct service_env *env);

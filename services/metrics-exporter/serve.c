@@ -24,7 +24,8 @@ static void look_at_evidence(const struct exporter *exporter, struct evidence_vi
     view->n_unacknowledged = (uint64_t)metric_value(mirror, METRIC_evidence_unacknowledged);
 }
 
-void exporter_look(struct exporter *exporter, struct verdict *ret_verdict)
+/* The snapshot as of now, and what to think of it. */
+static void exporter_look(struct exporter *exporter, struct verdict *ret_verdict)
 {
     struct snapshot *snapshot = &exporter->snapshot;
     const struct metrics *registry = exporter->polls[SIBLING_SCHEMA_REGISTRY].mirror;

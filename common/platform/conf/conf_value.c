@@ -15,7 +15,9 @@ static const struct unit *units_of(const struct conf_setting *setting)
     return setting->type == CONF_size ? size_units : no_units;
 }
 
-void conf_number_print(const struct conf_setting *setting, uint64_t number, struct buf *ret_text)
+/* A number of the setting's type and unit. */
+static void conf_number_print(const struct conf_setting *setting, uint64_t number,
+                              struct buf *ret_text)
 {
     for (const struct unit *unit = units_of(setting); unit->name != NULL; unit++) {
         bool is_exact = number % unit->factor == 0 && (number > 0 || unit->factor == 1);

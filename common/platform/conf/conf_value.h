@@ -30,7 +30,4 @@ bool conf_retention_read(const char *text, struct retention *ret_retention);
 void conf_value_print(const struct conf_setting *setting, const struct conf_value *value,
                       struct buf *ret_text);
 
-/* A number of the setting's type and unit. */
-void conf_number_print(const struct conf_setting *setting, uint64_t number, struct buf *ret_text);
-
 #endif

@@ -62,6 +62,12 @@ size_t family_n_series(const struct metrics *metrics, const struct family *famil
     return family_is_by_name(family) ? metrics->n_names : family->n;
 }
 
+static const char *metric_label_name(enum metric_label label)
+{
+    MUST((unsigned)label < LABEL_END);
+    return label_names[label];
+}
+
 const char *family_series_name(const struct metrics *metrics, const struct family *family, size_t i)
 {
     return family_is_by_name(family) ? metrics->names[i] : metric_label_name(family->values[i]);
@@ -74,12 +80,6 @@ size_t family_n_cells(const struct family *family)
         return family->n + HISTOGRAM_CELLS;
     }
     return family_is_by_name(family) ? METRIC_SERIES_MAX : family->n;
-}
-
-const char *metric_label_name(enum metric_label label)
-{
-    MUST((unsigned)label < LABEL_END);
-    return label_names[label];
 }
 
 #define PAIR_ROW(value, first, label, second) {LABEL_##value, #first, #label, #second},

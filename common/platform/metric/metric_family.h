@@ -85,8 +85,6 @@ const char *family_series_name(const struct metrics *metrics, const struct famil
 
 size_t family_n_cells(const struct family *family);
 
-const char *metric_label_name(enum metric_label label);
-
 /* A value that stands for two labels; NULL: for one. */
 struct metric_pair {
     enum metric_label value;
@@ -110,7 +108,6 @@ static inline uint64_t double_bits(double value)
 
 /* A counter's or gauge's cell as text. */
 void metric_print_cell(const struct family *family, uint64_t cell, struct buf *ret_text);
-void metric_print_number(double value, struct buf *ret_text);
 
 /* The process whose registry it is: its own from /proc/self, else as it was loaded. */
 struct metric_process metric_process_of(const struct metrics *metrics);

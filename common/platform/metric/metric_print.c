@@ -5,7 +5,7 @@
 
 static const char *const kind_names[] = {"counter", "gauge", "histogram"};
 
-void metric_print_number(double value, struct buf *ret_text)
+static void metric_print_number(double value, struct buf *ret_text)
 {
     if (isnan(value)) {
         buf_text(ret_text, "NaN");

@@ -25,7 +25,6 @@ struct client_listener {
     bool is_router_used; /* for the loop */
     struct connection_guard *guard;
     struct heap_pool heap_pool; /* of the whole process, which has one listener */
-    uint64_t refused;
     uint16_t port;
     uint32_t admitted_max;
 };
@@ -175,7 +174,6 @@ enum client_listener_got client_listener_receive(struct client_listener *listene
     }
     if (good)
         return CLIENT_LISTENER_MESSAGE;
-    listener->refused++;
     return CLIENT_LISTENER_REFUSED;
 }
 
@@ -251,9 +249,4 @@ bool client_listener_blamed(const struct client_listener *listener,
                             const struct client_listener_route *route)
 {
     return guard_is_faulty(listener->guard, route->connection);
-}
-
-uint64_t client_listener_refused(const struct client_listener *listener)
-{
-    return listener->refused;
 }

@@ -111,6 +111,4 @@ bool client_listener_knows(const struct client_listener *listener,
 bool client_listener_blamed(const struct client_listener *listener,
                             const struct client_listener_route *route);
 
-uint64_t client_listener_refused(const struct client_listener *listener);
-
 #endif

@@ -35,7 +35,6 @@ struct health {
 /* One named check; the detail is shown by /readyz?verbose. */
 void health_add(struct health *health, const char *name, bool is_ok, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-bool health_is_ok(const struct health *health);
 
 /* What the frame gives a service; it outlives `stop`. */
 struct service_env {

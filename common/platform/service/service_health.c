@@ -28,7 +28,7 @@ void health_add(struct health *health, const char *name, bool is_ok, const char 
     va_end(args);
 }
 
-bool health_is_ok(const struct health *health)
+static bool health_is_ok(const struct health *health)
 {
     for (size_t i = 0; i < health->n; i++) {
         if (!health->check[i].is_ok) {

@@ -10,7 +10,8 @@ struct outcome_row {
 #define OUTCOME_ROW(code, name, text) [code] = {#name, text},
 static const struct outcome_row rows[UINT8_MAX + 1] = {OUTCOMES(OUTCOME_ROW)};
 
-bool outcome_is_known(uint8_t code)
+/* Is this byte a code of ours? */
+static bool outcome_is_known(uint8_t code)
 {
     return rows[code].name != NULL;
 }

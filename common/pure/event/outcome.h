@@ -17,9 +17,6 @@
 enum outcome { OUTCOMES(OUTCOME_ENUM) };
 #undef OUTCOME_ENUM
 
-/* Is this byte a code of ours? */
-bool outcome_is_known(uint8_t code);
-
 /* "LEASE_CONFLICT" and its text. For an unknown code, "UNKNOWN" and a text that says so. */
 const char *outcome_name(uint8_t code);
 const char *outcome_text(uint8_t code);

@@ -15,9 +15,6 @@
 #include "common/pure/merkle/merkle.h"
 #include "common/pure/wire/wire.h"
 
-/* Records fit this much with every field at its limit. */
-#define FEED_RECORD_BYTES_MAX (OBSERVATION_BYTES_MAX + 1024u)
-
 /* What a peer's records or head turned out to be. */
 enum feed_verdict {
     FEED_OK,

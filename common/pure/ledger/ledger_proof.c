@@ -27,15 +27,6 @@ void ledger_proof_place(const struct ledger_position *heads, uint32_t n, uint32_
     proof->path = span_of(ret_path->hashes, ret_path->n_hashes * sizeof(struct hash));
 }
 
-const char *ledger_proof_text(enum ledger_proof_verdict verdict)
-{
-#define LEDGER_PROOF_TEXT(name, text) [LEDGER_PROOF_##name] = text,
-    static const char *const texts[] = {LEDGER_PROOF_VERDICTS(LEDGER_PROOF_TEXT)};
-#undef LEDGER_PROOF_TEXT
-
-    return texts[verdict];
-}
-
 /* Is the head a part of the state with this root? */
 static bool leads_to(const struct wire_ledger_proof *proof, struct span space,
                      const struct hash *state_root)

@@ -18,18 +18,13 @@ void ledger_proof_place(const struct ledger_position *heads, uint32_t n, uint32_
                         struct merkle_path *ret_path, struct wire_ledger_proof *proof);
 
 /* X(NAME, text) */
-#define LEDGER_PROOF_VERDICTS(X)                                                                   \
-    X(OK, "proven")                                                                                \
-    X(MALFORMED, "its proof is malformed")                                                         \
-    X(OTHER_EPOCH, "its proof is of another epoch")                                                \
-    X(BAD_CERTIFICATE, "its certificate is not that of a quorum")                                  \
-    X(NOT_CITED, "a quorum signed another state than the one it shows")
-
-#define LEDGER_PROOF_ENUM(name, text) LEDGER_PROOF_##name,
-enum ledger_proof_verdict { LEDGER_PROOF_VERDICTS(LEDGER_PROOF_ENUM) };
-#undef LEDGER_PROOF_ENUM
-
-const char *ledger_proof_text(enum ledger_proof_verdict verdict);
+enum ledger_proof_verdict {
+    LEDGER_PROOF_OK,
+    LEDGER_PROOF_MALFORMED,
+    LEDGER_PROOF_OTHER_EPOCH,
+    LEDGER_PROOF_BAD_CERTIFICATE, /* it is not that of a quorum */
+    LEDGER_PROOF_NOT_CITED,       /* a quorum signed another state than the one that it shows */
+};
 
 /* What is proven. */
 struct ledger_vouched {

@@ -89,7 +89,8 @@ bool value_number_is_whole(struct value_number number)
     return !number.is_real || !fits_int64(number.real);
 }
 
-bool value_number_is_multiple(struct value_number number, uint64_t divisor)
+/* `divisor` is 1..INT64_MAX. */
+static bool value_number_is_multiple(struct value_number number, uint64_t divisor)
 {
     if (!number.is_real)
         return number.whole % (int64_t)divisor == 0;

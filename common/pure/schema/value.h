@@ -55,11 +55,9 @@ void value_write_number(struct writer *writer, struct value_number number);
 /* Exact, also between an integer and a real. */
 int value_number_compare(struct value_number a, struct value_number b);
 bool value_number_is_whole(struct value_number number);
-/* `divisor` is 1..INT64_MAX. */
-bool value_number_is_multiple(struct value_number number, uint64_t divisor);
-/* The same for any positive divisor. A fraction counts as the shortest decimal that rounds to it,
- * so 19.99 is a multiple of 0.01. False if either needs more than 18 places or 53 bits of digits.
- */
+/* Is the number a multiple of the positive divisor? A fraction counts as the shortest decimal that
+ * rounds to it, so 19.99 is a multiple of 0.01. False if either needs more than 18 places or 53
+ * bits of digits. */
 bool value_number_divides(struct value_number divisor, struct value_number number);
 
 /* For messages: a real is rounded to 15 digits. */

@@ -102,8 +102,11 @@ static enum apm_err say_who(const struct membership *members, const char *text,
     return command_fail(error, APM_ERR_USAGE, "no validator \"%s\"; there are %s", text, names);
 }
 
-enum apm_err peer_name_find(const struct cluster *cluster, const char *text,
-                            char ret_id[ID_BYTES_MAX + 1], struct command_error *ret_error)
+/* "n2", "10.0.0.2", "node2.example.net:9090", "[fd00::2]:9090": one of the validators in force. A
+ * host name may be another than the one on the validator's card, if both lead to one address. The
+ * port may be any of the validator's. USAGE: there is none; says who there is. */
+static enum apm_err peer_name_find(const struct cluster *cluster, const char *text,
+                                   char ret_id[ID_BYTES_MAX + 1], struct command_error *ret_error)
 {
     struct known_members *known = NULL;
 

@@ -15,13 +15,6 @@ struct peer_address {
 /* HOST, HOST:PORT or [IPV6]:PORT. */
 bool peer_address_parse(const char *text, struct peer_address *ret_address);
 
-/* "n2", "10.0.0.2", "node2.example.net:9090", "[fd00::2]:9090": one of the validators in force. A
- * host name may be another than the one on the validator's card, if both lead to one address. The
- * port may be any of the validator's. USAGE: there is none; says who there is. */
-WARN_UNUSED enum apm_err peer_name_find(const struct cluster *cluster, const char *text,
-                                        char ret_id[ID_BYTES_MAX + 1],
-                                        struct command_error *ret_error);
-
 /* Whom --peer names. If --node does not say who compares itself with it, the first other node of
  * the cluster does, and --node names it from now on: borrowed from the cluster, which is opened
  * here. */

@@ -79,7 +79,7 @@ enum apm_err recovery_approve_with(const struct invocation *invocation, struct r
     return err;
 }
 
-uint32_t recovery_signatures(const struct recovery_plan *plan)
+static uint32_t recovery_signatures(const struct recovery_plan *plan)
 {
     return (uint32_t)__builtin_popcountll(plan->proof.recovery.signers);
 }

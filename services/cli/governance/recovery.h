@@ -53,7 +53,6 @@ uint32_t recovery_keys_given(const struct invocation *invocation);
 WARN_UNUSED enum apm_err recovery_approve_with(const struct invocation *invocation,
                                                struct recovery_plan *plan,
                                                struct command_error *ret_error);
-uint32_t recovery_signatures(const struct recovery_plan *plan);
 
 /* What it says, and what will be lost. */
 void recovery_describe(const struct recovery_plan *plan);

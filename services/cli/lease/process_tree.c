@@ -20,14 +20,6 @@ void pid_list_add(struct pid_list *list, pid_t pid)
     list->pids[list->n++] = pid;
 }
 
-bool pid_list_has(const struct pid_list *list, pid_t pid)
-{
-    for (size_t i = 0; i < list->n; i++)
-        if (list->pids[i] == pid)
-            return true;
-    return false;
-}
-
 void pid_list_remove(struct pid_list *list, pid_t pid)
 {
     for (size_t i = list->n; i > 0; i--)

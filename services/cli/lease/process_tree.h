@@ -18,7 +18,6 @@ struct pid_list {
 };
 
 void pid_list_add(struct pid_list *list, pid_t pid);
-bool pid_list_has(const struct pid_list *list, pid_t pid);
 void pid_list_remove(struct pid_list *list, pid_t pid);
 void pid_list_release(struct pid_list *list);
 

@@ -104,7 +104,8 @@ static void print_batch_failure(const struct batch *batch)
                                 : "no outcome in time; it may still be ordered"));
 }
 
-void submit_print_failures(const struct batch *batches, uint32_t n, uint32_t max_lines)
+/* Which events of a batch did not become applied, one line each at most. */
+static void submit_print_failures(const struct batch *batches, uint32_t n, uint32_t max_lines)
 {
     uint64_t n_more = 0;
     for (uint32_t i = 0; i < n; i++) {

@@ -21,9 +21,6 @@ int submit_report(const struct invocation *invocation, const struct batch *batch
 /* A progress line. `context` is the number of batches (uint32_t *). */
 void submit_progress(void *context, const struct batch *batches, uint32_t n_done);
 
-/* Which events of a batch did not become applied, one line each at most. */
-void submit_print_failures(const struct batch *batches, uint32_t n, uint32_t max_lines);
-
 /* Has an event this outcome, or did a node refuse the bundle because one would have it? */
 bool batch_has_outcome(const struct batch *batch, uint8_t code);
 

@@ -228,10 +228,7 @@ struct capability_view {
 
 bool authority_find_lease(const struct authority *authority, struct span space,
                           struct span resource, struct lease_view *ret_lease);
-/* The lease on the resource that the event (an event record) is about. */
-bool authority_find_lease_of(const struct authority *authority, struct span space,
-                             struct span event, struct lease_view *ret_lease);
-/* The same for the event at `position` of a bundle. Quicker if the event has made the lease. */
+/* The lease that the event at `position` of a bundle is about. Quicker if the event has made it. */
 bool authority_find_lease_at(const struct authority *authority, const struct bundle_view *bundle,
                              uint32_t position, struct span event, struct lease_view *ret_lease);
 bool authority_find_capability(const struct authority *authority, struct span space, struct span id,

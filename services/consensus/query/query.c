@@ -72,11 +72,6 @@ bool query_resource(struct query_args *args, char ret_resource[EVENT_RESOURCE_MA
     return copy_text(args, "resource", ret_resource, EVENT_RESOURCE_MAX);
 }
 
-bool query_prefix(struct query_args *args, char ret_prefix[EVENT_RESOURCE_MAX + 1])
-{
-    return copy_text(args, "prefix", ret_prefix, EVENT_RESOURCE_MAX);
-}
-
 bool query_key(struct query_args *args, const char *name, struct key *ret_key)
 {
     char text[65];

@@ -32,7 +32,6 @@ bool query_has(struct query_args *args, const char *name);
 uint64_t query_u64(struct query_args *args, const char *name, uint64_t fallback);
 bool query_text(struct query_args *args, const char *name, char ret_text[ID_BYTES_MAX + 1]);
 bool query_resource(struct query_args *args, char ret_resource[EVENT_RESOURCE_MAX + 1]);
-bool query_prefix(struct query_args *args, char ret_prefix[EVENT_RESOURCE_MAX + 1]);
 bool query_key(struct query_args *args, const char *name, struct key *ret_key);
 bool query_hash(struct query_args *args, const char *name, struct hash *ret_hash);
 

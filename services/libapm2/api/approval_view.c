@@ -63,7 +63,8 @@ bool policy_version_governs(const struct policy_version *version, const char *na
     return strncmp(name, version->row.prefix, strlen(version->row.prefix)) == 0;
 }
 
-struct span policy_version_name(const struct policy_version *version)
+/* Its prefix without the final slash. */
+static struct span policy_version_name(const struct policy_version *version)
 {
     const char *prefix = version->row.prefix;
     const size_t size = strlen(prefix);

@@ -2,7 +2,7 @@
 
 #include "common/pure/read/vouched.h"
 
-uint64_t tally_told(const struct tally *tally)
+static uint64_t tally_told(const struct tally *tally)
 {
     uint64_t seats = 0;
 
@@ -12,7 +12,7 @@ uint64_t tally_told(const struct tally *tally)
     return seats;
 }
 
-uint64_t tally_supporters(const struct tally *tally, const struct hash *fact)
+static uint64_t tally_supporters(const struct tally *tally, const struct hash *fact)
 {
     uint64_t seats = 0;
 

@@ -31,8 +31,6 @@ struct tally {
     bool is_overdue;   /* nor from any other */
 };
 
-uint64_t tally_told(const struct tally *tally);
-uint64_t tally_supporters(const struct tally *tally, const struct hash *fact);
 /* Do two state different facts? */
 bool tally_is_split(const struct tally *tally);
 /* The seats that have sent only a digest. */

@@ -18,9 +18,6 @@
 #include "common/platform/db/db.h"
 #include "common/pure/ledger/anchor.h"
 
-/* The first migration that has the floor. */
-#define LEDGER_FLOOR_SCHEMA 12u
-
 extern const struct db_statements ledger_floor_statements;
 
 struct db_query ledger_floor_read(void);

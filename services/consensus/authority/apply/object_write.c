@@ -162,8 +162,9 @@ static enum outcome find_leases(const struct act *act, struct writing *writing)
     return outcome;
 }
 
-void object_recall(const struct authority *authority, const struct object_plan *plans, uint32_t n,
-                   struct object_history *ret_history)
+/* What the plans find, before object_apply. */
+static void object_recall(const struct authority *authority, const struct object_plan *plans,
+                          uint32_t n, struct object_history *ret_history)
 {
     const struct object *all = authority->objects.all;
 
@@ -177,7 +178,8 @@ void object_recall(const struct authority *authority, const struct object_plan *
     }
 }
 
-void object_note_history(const struct act *act, const struct object_history *history)
+/* Derives an ObjectsReplaced, unless they found nothing. Watches need it as the next record. */
+static void object_note_history(const struct act *act, const struct object_history *history)
 {
     UNCLEARED uint8_t bytes[OBJECT_HISTORY_BYTES_MAX];
     UNCLEARED union event_payload payload;

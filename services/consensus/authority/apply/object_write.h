@@ -13,12 +13,6 @@
 enum outcome object_write(const struct act *act);
 enum outcome object_transact(const struct act *act);
 
-/* What the plans find, before object_apply. */
-void object_recall(const struct authority *authority, const struct object_plan *plans, uint32_t n,
-                   struct object_history *ret_history);
-/* Derives an ObjectsReplaced, unless they found nothing. Watches need it as the next record. */
-void object_note_history(const struct act *act, const struct object_history *history);
-
 /* Has the signer the right for every name that the event writes or expects, by the newest rules? */
 bool object_write_is_allowed(const struct act *act);
 

@@ -243,7 +243,8 @@ void capability_end_children(struct authority *authority, uint32_t slot, uint32_
         mark_later(authority, slot);
 }
 
-uint32_t capability_mark_ended(struct authority *authority, uint32_t max)
+/* Marks capabilities that ended with one above them, in at most `max` steps; returns how many. */
+static uint32_t capability_mark_ended(struct authority *authority, uint32_t max)
 {
     uint32_t n = 0;
 

@@ -51,9 +51,6 @@ void capability_retire(struct authority *authority, uint32_t slot);
 /* It has changed. */
 void capability_put(struct authority *authority, uint32_t slot);
 
-/* Marks capabilities that ended with one above them, in at most `max` steps; returns how many. */
-uint32_t capability_mark_ended(struct authority *authority, uint32_t max);
-
 /* Ends a live one and, with it, all below it. */
 void capability_end(struct authority *authority, uint32_t slot, enum capability_state state);
 /* Revokes all children of a root. At most `max` are marked now, and the rest in later blocks. */

@@ -31,8 +31,9 @@ static bool has_lapsed(const struct capability *capability, uint64_t time_ms)
     return capability->expires_at_ms != 0 && capability->expires_at_ms <= time_ms;
 }
 
-enum capability_state capability_own_state(const struct authority *authority,
-                                           const struct capability *capability)
+/* Has it ended itself? It need not be marked yet. */
+static enum capability_state capability_own_state(const struct authority *authority,
+                                                  const struct capability *capability)
 {
     const struct capability *all = authority->capabilities;
 

@@ -21,9 +21,6 @@ enum outcome capability_look_up(const struct act *act, struct span id, uint32_t 
 struct rights capability_rights(const struct authority *authority,
                                 const struct capability *capability);
 
-/* Has it ended itself? It need not be marked yet. */
-enum capability_state capability_own_state(const struct authority *authority,
-                                           const struct capability *capability);
 /* Has it ended, itself or with one above it? */
 enum capability_state capability_state_of(const struct authority *authority, uint32_t slot);
 

@@ -7,7 +7,8 @@
 /* Looking at so many takes about as long as ending one lease. */
 #define CAPABILITIES_PER_LEASE 16u
 
-bool payer_is_cut_above(const struct capability *all, uint32_t slot, uint32_t other)
+/* Was `slot` cut from a capability above the parent of `other`, or is it a root itself? */
+static bool payer_is_cut_above(const struct capability *all, uint32_t slot, uint32_t other)
 {
     if (all[slot].depth >= all[other].depth)
         return false;

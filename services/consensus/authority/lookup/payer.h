@@ -16,9 +16,6 @@
 
 #include "services/consensus/authority/lookup/capability.h"
 
-/* Was `slot` cut from a capability above the parent of `other`, or is it a root itself? */
-bool payer_is_cut_above(const struct capability *all, uint32_t slot, uint32_t other);
-
 typedef bool payer_test(const struct authority *authority, uint32_t slot, const void *context);
 
 /* Of the capabilities that pass the test, in the actor's list that begins at `first`. Only live

@@ -98,8 +98,9 @@ bool authority_find_lease(const struct authority *authority, struct span space,
     return true;
 }
 
-bool authority_find_lease_of(const struct authority *authority, struct span space,
-                             struct span event, struct lease_view *ret_lease)
+/* The lease on the resource that the event (an event record) is about. */
+static bool authority_find_lease_of(const struct authority *authority, struct span space,
+                                    struct span event, struct lease_view *ret_lease)
 {
     UNCLEARED struct admit_event admitted;
 
