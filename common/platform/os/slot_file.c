@@ -32,20 +32,6 @@ struct slot_file {
     uint8_t scratch[SLOT_BYTES]; /* a slot on its way in or out */
 };
 
-static void put_u64(uint8_t out[8], uint64_t value)
-{
-    for (int i = 7; i >= 0; i--, value >>= 8)
-        out[i] = (uint8_t)value;
-}
-
-static uint64_t get_u64(const uint8_t in[8])
-{
-    uint64_t value = 0;
-    for (int i = 0; i < 8; i++)
-        value = value << 8 | in[i];
-    return value;
-}
-
 /* Over counter, length and bytes, so that no two of them can be of different writes. */
 static struct hash slot_checksum(const uint8_t *slot, size_t size)
 {
@@ -59,8 +45,8 @@ static size_t slot_encode(uint64_t counter, struct span record, uint8_t out[SLOT
 {
     MUST(record.size <= RECORD_BYTES_MAX);
     memcpy(out, slot_magic, sizeof(slot_magic));
-    put_u64(out + SLOT_MAGIC_BYTES, counter);
-    put_u64(out + SLOT_MAGIC_BYTES + 8, record.size);
+    u64_to_bytes(out + SLOT_MAGIC_BYTES, counter);
+    u64_to_bytes(out + SLOT_MAGIC_BYTES + 8, record.size);
     if (record.size > 0)
         memcpy(out + SLOT_HEADER_BYTES, record.data, record.size);
     struct hash checksum = slot_checksum(out, record.size);
@@ -70,13 +56,13 @@ static size_t slot_encode(uint64_t counter, struct span record, uint8_t out[SLOT
 
 static bool slot_decode(const uint8_t slot[SLOT_BYTES], uint64_t *ret_counter, size_t *ret_size)
 {
-    uint64_t size = get_u64(slot + SLOT_MAGIC_BYTES + 8);
+    uint64_t size = u64_of_bytes(slot + SLOT_MAGIC_BYTES + 8);
     if (memcmp(slot, slot_magic, sizeof(slot_magic)) != 0 || size > RECORD_BYTES_MAX)
         return false;
     struct hash checksum = slot_checksum(slot, (size_t)size);
     if (memcmp(slot + SLOT_MAGIC_BYTES + 16, checksum.b, sizeof(checksum.b)) != 0)
         return false;
-    *ret_counter = get_u64(slot + SLOT_MAGIC_BYTES);
+    *ret_counter = u64_of_bytes(slot + SLOT_MAGIC_BYTES);
     *ret_size = (size_t)size;
     return true;
 }

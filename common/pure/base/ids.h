@@ -103,6 +103,23 @@ static inline uint32_t count_bits(uint64_t bits)
     return (uint32_t)__builtin_popcountll(bits);
 }
 
+/* Eight bytes, the most significant first. Hashes, signatures and files take numbers in this form.
+ */
+static inline void u64_to_bytes(uint8_t out[8], uint64_t value)
+{
+    for (unsigned i = 0; i < 8; i++)
+        out[i] = (uint8_t)(value >> (56 - 8 * i));
+}
+
+static inline uint64_t u64_of_bytes(const uint8_t bytes[8])
+{
+    uint64_t value = 0;
+
+    for (unsigned i = 0; i < 8; i++)
+        value = value << 8 | bytes[i];
+    return value;
+}
+
 static inline int term_cmp(struct term a, struct term b)
 {
     int by_epoch = u64_cmp(a.epoch, b.epoch);

@@ -105,18 +105,8 @@ enum cert_verdict cc_decode(struct span bytes, struct cc *ret_cc)
 
 static uint8_t *u64_pack(uint8_t *out, uint64_t value)
 {
-    for (unsigned int i = 0; i < 8; i++)
-        out[i] = (uint8_t)(value >> (56 - 8 * i));
+    u64_to_bytes(out, value);
     return out + 8;
-}
-
-static uint64_t u64_unpack(const uint8_t *bytes)
-{
-    uint64_t value = 0;
-
-    for (unsigned int i = 0; i < 8; i++)
-        value = value << 8 | bytes[i];
-    return value;
 }
 
 static size_t timeouts_pack(const struct tc *tc, uint8_t *out)
@@ -143,10 +133,10 @@ static void timeouts_unpack(const uint8_t *bytes, struct tc *tc)
         struct tc_timeout *timeout = &tc->timeouts[i];
         if ((tc->signers >> i & 1) == 0)
             continue;
-        timeout->term = u64_unpack(bytes);
-        timeout->high.epoch = u64_unpack(bytes + 8);
-        timeout->high.term = u64_unpack(bytes + 16);
-        timeout->high.seq = u64_unpack(bytes + 24);
+        timeout->term = u64_of_bytes(bytes);
+        timeout->high.epoch = u64_of_bytes(bytes + 8);
+        timeout->high.term = u64_of_bytes(bytes + 16);
+        timeout->high.seq = u64_of_bytes(bytes + 24);
         memcpy(timeout->sig.b, bytes + 32, sizeof(timeout->sig.b));
         bytes += TIMEOUT_BYTES;
     }

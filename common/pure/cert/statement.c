@@ -29,8 +29,7 @@ static void put_u64(struct statement *statement, uint64_t value)
 {
     uint8_t bytes[8];
 
-    for (unsigned int i = 0; i < sizeof(bytes); i++)
-        bytes[i] = (uint8_t)(value >> (56 - 8 * i));
+    u64_to_bytes(bytes, value);
     put(statement, bytes, sizeof(bytes));
 }
 

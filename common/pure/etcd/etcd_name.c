@@ -176,12 +176,10 @@ int64_t etcd_name_to_lease(const char *prefix, const char *resource)
     size_t size = resource != NULL ? strlen(resource) : 0;
     uint8_t bytes[LEASE_DIGITS / 2];
     struct etcd_name again;
-    uint64_t id = 0;
 
     if (size < LEASE_DIGITS || !hex_decode(resource + size - LEASE_DIGITS, sizeof(bytes), bytes))
         return 0;
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        id = id << 8 | bytes[i];
+    const uint64_t id = u64_of_bytes(bytes);
     if (!etcd_name_of_lease(prefix, (int64_t)id, &again) || strcmp(again.text, resource) != 0)
         return 0;
     return (int64_t)id;

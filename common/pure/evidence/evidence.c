@@ -86,8 +86,7 @@ struct hash evidence_set_digest(const struct validator_set *set)
 {
     uint8_t epoch[8];
 
-    for (unsigned int i = 0; i < sizeof(epoch); i++)
-        epoch[i] = (uint8_t)(set->epoch >> (56 - 8 * i));
+    u64_to_bytes(epoch, set->epoch);
     const struct span parts[] = {
         span_of(set->chain.b, sizeof(set->chain.b)),
         span_of(epoch, sizeof(epoch)),

@@ -10,12 +10,6 @@ int feed_id_cmp(const struct hash *a, const struct hash *b)
     return memcmp(a->b, b->b, sizeof(a->b));
 }
 
-static void put_u64(uint8_t out[8], uint64_t value)
-{
-    for (unsigned i = 0; i < 8; i++)
-        out[i] = (uint8_t)(value >> (56 - 8 * i));
-}
-
 /* A chain over the positions, so that any number of them needs no memory. */
 struct hash feed_digest(const struct feed_position *positions, uint32_t n)
 {
@@ -23,8 +17,8 @@ struct hash feed_digest(const struct feed_position *positions, uint32_t n)
 
     for (uint32_t i = 0; i < n; i++) {
         uint8_t size[8], fork_at[8];
-        put_u64(size, positions[i].size);
-        put_u64(fork_at, positions[i].fork_at);
+        u64_to_bytes(size, positions[i].size);
+        u64_to_bytes(fork_at, positions[i].fork_at);
         const struct span parts[] = {
             span_of(digest.b, sizeof(digest.b)), span_of(positions[i].feed.b, sizeof(struct hash)),
             span_of(size, sizeof(size)),         span_of(positions[i].root.b, sizeof(struct hash)),

@@ -81,11 +81,7 @@ uint64_t fold_place_after(uint64_t replaced, uint64_t hlc)
 
 uint64_t fold_mark(const struct hash *hash)
 {
-    uint64_t mark = 0;
-
-    for (uint32_t i = 0; i < sizeof(mark); i++)
-        mark = mark << 8 | hash->b[i];
-    return mark >> 1 | 1;
+    return u64_of_bytes(hash->b) >> 1 | 1;
 }
 
 /* With the object, so that nobody can hang a record into the tree of another one. */

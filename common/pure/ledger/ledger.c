@@ -17,8 +17,7 @@ static struct be64 be64_of(uint64_t value)
 {
     struct be64 bytes;
 
-    for (unsigned int i = 0; i < sizeof(bytes.b); i++)
-        bytes.b[i] = (uint8_t)(value >> (56 - 8 * i));
+    u64_to_bytes(bytes.b, value);
     return bytes;
 }
 

@@ -199,17 +199,12 @@ struct hash entry_leaf(struct span key, struct span bytes)
 
 uint64_t mark_at(struct span list, size_t index)
 {
-    uint64_t value = 0;
-
-    for (size_t i = 0; i < sizeof(value); i++)
-        value = value << 8 | list.data[index * sizeof(value) + i];
-    return value;
+    return u64_of_bytes(list.data + index * sizeof(uint64_t));
 }
 
 void mark_put(uint8_t *list, size_t index, uint64_t value)
 {
-    for (size_t i = 0; i < sizeof(value); i++)
-        list[index * sizeof(value) + i] = (uint8_t)(value >> (56 - 8 * i));
+    u64_to_bytes(list + index * sizeof(value), value);
 }
 
 uint64_t mark_of(struct span name)

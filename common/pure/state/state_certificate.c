@@ -9,8 +9,7 @@ size_t statement_state(const struct hash *chain, uint64_t epoch, const struct ha
 {
     uint8_t number[8];
 
-    for (unsigned i = 0; i < sizeof(number); i++)
-        number[i] = (uint8_t)(epoch >> (56 - 8 * i));
+    u64_to_bytes(number, epoch);
     const struct span parts[] = {span_of(number, sizeof(number)), hash_span(id)};
     const struct hash content = hash_tagged("apm2/certified-state/1", parts, N_ELEMENTS(parts));
     approval_statement(chain, &content, out);

@@ -29,13 +29,9 @@ static void pass_bytes(struct cursor *cursor, void *bytes, size_t size)
 static void pass_u64(struct cursor *cursor, uint64_t *value)
 {
     uint8_t bytes[8];
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        bytes[i] = (uint8_t)(*value >> (56 - 8 * i));
+    u64_to_bytes(bytes, *value);
     pass_bytes(cursor, bytes, sizeof(bytes));
-    uint64_t read = 0;
-    for (size_t i = 0; i < sizeof(bytes); i++)
-        read = read << 8 | bytes[i];
-    *value = read;
+    *value = u64_of_bytes(bytes);
 }
 
 static void pass_rank(struct cursor *cursor, struct rank *rank)
