@@ -106,3 +106,12 @@ bool json_flag(const json_t *object, const char *name)
 {
     return json_is_true(json_object_get(object, name));
 }
+
+char *json_into_text(json_t *value, size_t flags)
+{
+    char *text = json_dumps(value, flags);
+
+    MUST(text != NULL);
+    json_decref(value);
+    return text;
+}

@@ -37,4 +37,6 @@ json_t *json_of_span_hex(struct span bytes);
 void json_set(json_t *object, const char *name, json_t *value);
 void json_set_u64(json_t *object, const char *name, uint64_t value);
 
+/* Turns the value into text, and releases it. The caller frees the text. */
+char *json_into_text(json_t *value, size_t flags);
 #endif

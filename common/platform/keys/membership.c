@@ -176,10 +176,7 @@ static char *to_text(const struct membership *membership)
     json_object_set_new(json, "feed_keys", feed_keys_to_json(&membership->ever));
     json_object_set_new(json, "t0", t0_to_json(&set->t0));
     json_object_set_new(json, "rules", json_integer((json_int_t)set->rules));
-    char *text = json_dumps(json, JSON_INDENT(1) | JSON_SORT_KEYS);
-    MUST(text != NULL);
-    json_decref(json);
-    return text;
+    return json_into_text(json, JSON_INDENT(1) | JSON_SORT_KEYS);
 }
 
 enum apm_err membership_write(const char *run_dir, const struct membership *membership)

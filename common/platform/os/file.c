@@ -56,18 +56,25 @@ enum apm_err file_read(const char *path, size_t max, struct buf *ret_content)
     return APM_OK;
 }
 
-static enum apm_err write_all(int fd, struct span content)
+int file_write_all(int fd, struct span bytes)
 {
-    for (size_t done = 0; done < content.size;) {
-        ssize_t put = write(fd, content.data + done, content.size - done);
-        if (put < 0 && errno == EINTR) {
+    while (bytes.size > 0) {
+        ssize_t n = write(fd, bytes.data, bytes.size);
+        if (n < 0 && errno == EINTR)
             continue;
-        }
-        if (put < 0) {
-            return file_err(errno);
-        }
-        done += (size_t)put;
+        if (n < 0)
+            return errno;
+        bytes = span_of(bytes.data + n, bytes.size - (size_t)n);
     }
+    return 0;
+}
+
+static enum apm_err write_durably(int fd, struct span content)
+{
+    const int error_number = file_write_all(fd, content);
+
+    if (error_number != 0)
+        return file_err(error_number);
     return fsync(fd) == 0 ? APM_OK : file_err(errno);
 }
 
@@ -106,7 +113,7 @@ static enum apm_err write_atomically(const char *path, struct span content, bool
         free(temporary);
         return err;
     }
-    err = write_all(fd, content);
+    err = write_durably(fd, content);
     if (err == APM_OK) {
         err = put_in_place(temporary, path, may_replace);
     }

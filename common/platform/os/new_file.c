@@ -10,19 +10,7 @@
 
 #include "common/platform/os/draft_file.h"
 #include "common/platform/os/explain.h"
-
-static int write_all(int fd, struct span bytes)
-{
-    while (bytes.size > 0) {
-        ssize_t n = write(fd, bytes.data, bytes.size);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n < 0)
-            return errno;
-        bytes = span_of(bytes.data + n, bytes.size - (size_t)n);
-    }
-    return 0;
-}
+#include "common/platform/os/file.h"
 
 /* -1, and errno. */
 static int open_folder_of(const char *path)
@@ -54,7 +42,7 @@ static int fill(int fd, int folder, struct span bytes, int mode)
     if (error == 0 && fchmod(fd, (mode_t)mode) != 0)
         error = errno;
     if (error == 0)
-        error = write_all(fd, bytes);
+        error = file_write_all(fd, bytes);
     if (error == 0 && (fsync(fd) != 0 || fsync(folder) != 0))
         error = errno;
     return error;

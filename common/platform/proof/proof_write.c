@@ -209,10 +209,7 @@ json_t *proof_to_json(const struct proof *proof)
 char *proof_to_text(const struct proof *proof)
 {
     json_t *json = proof_to_json(proof);
-    char *text = json_dumps(json, JSON_INDENT(2));
-
-    MUST(text != NULL);
-    json_decref(json);
+    char *text = json_into_text(json, JSON_INDENT(2));
     size_t size = strlen(text);
     text = mem_resize(text, size + 2);
     memcpy(text + size, "\n", 2);

@@ -236,19 +236,6 @@ static bool take_record(const struct ledger_question *question, const struct rec
     return true;
 }
 
-static bool parse_bundles(const struct ledger_server *server, const struct blobs *bundles,
-                          struct bundle_view *ret_views)
-{
-    size_t cursor = 0;
-    struct span bytes;
-
-    for (uint32_t i = 0; i < bundles->n; i++)
-        if (!blobs_next(bundles, &cursor, &bytes) ||
-            bundle_parse(bytes, &server->roster->genesis->chain, &ret_views[i]) != BUNDLE_OK)
-            return false;
-    return true;
-}
-
 /* False: the stored bytes do not give records. */
 static bool walk(const struct ledger_question *question, const struct ledger_view_records *row,
                  struct bundle_view *views, struct shown *shown)
@@ -259,7 +246,7 @@ static bool walk(const struct ledger_question *question, const struct ledger_vie
     struct records records;
     struct record record;
 
-    if (!parse_bundles(server, &bundles, views) ||
+    if (!bundle_parse_all(&bundles, &server->roster->genesis->chain, views) ||
         records_begin(&records, server->roster->ledgers, &block, row->outcomes) != RECORDS_OK)
         return false;
     while (records_next(&records, &record))

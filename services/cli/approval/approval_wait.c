@@ -392,10 +392,7 @@ enum apm_err approval_wait(const struct invocation *invocation, json_t *payload,
 {
     struct waiter waiter = {
         .invocation = invocation, .writer = {.invocation = invocation}, .signals = -1};
-    char *text = json_dumps(payload, JSON_COMPACT);
-
-    MUST(text != NULL);
-    json_decref(payload);
+    char *text = json_into_text(payload, JSON_COMPACT);
     enum apm_err err = ask_and_decide(&waiter, text, ret_error);
     free(text);
     end_line(&waiter);

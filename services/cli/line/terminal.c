@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 
@@ -82,18 +83,6 @@ size_t terminal_clean(struct span text, struct buf *ret_text)
 
 /* ---- the two streams ---- */
 
-static bool write_all(int fd, struct span bytes)
-{
-    while (bytes.size > 0) {
-        ssize_t n = write(fd, bytes.data, bytes.size);
-        if (n < 0 && errno != EINTR)
-            return false;
-        if (n > 0)
-            bytes = span_of(bytes.data + n, bytes.size - (size_t)n);
-    }
-    return true;
-}
-
 /* A write may end in the middle of a character: the rest is printed with what follows. */
 struct guard {
     int fd;
@@ -107,7 +96,7 @@ static ssize_t write_guarded(void *cookie, const char *bytes, size_t size)
     (void)buf_append(&guard->rest, bytes, size);
     buf_init(&clean, guard->rest.size + 1);
     buf_consume(&guard->rest, terminal_clean(buf_span(&guard->rest), &clean));
-    bool is_written = write_all(guard->fd, buf_span(&clean));
+    bool is_written = file_write_all(guard->fd, buf_span(&clean)) == 0;
     buf_release(&clean);
     return is_written ? (ssize_t)size : 0;
 }
@@ -148,12 +137,12 @@ void terminal_clear(void)
 {
     static const char home_and_erase[] = "\033[H\033[2J";
     (void)fflush(stdout);
-    (void)write_all(STDOUT_FILENO, span_of(home_and_erase, sizeof(home_and_erase) - 1));
+    (void)file_write_all(STDOUT_FILENO, span_of(home_and_erase, sizeof(home_and_erase) - 1));
 }
 
 void terminal_begin_line(void)
 {
     static const char return_and_erase[] = "\r\033[K";
     (void)fflush(stderr);
-    (void)write_all(STDERR_FILENO, span_of(return_and_erase, sizeof(return_and_erase) - 1));
+    (void)file_write_all(STDERR_FILENO, span_of(return_and_erase, sizeof(return_and_erase) - 1));
 }

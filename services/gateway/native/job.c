@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
@@ -137,19 +138,9 @@ void job_await(struct job *job, bool is_started, job_fn *then)
     job->call = NULL;
 }
 
-/* Takes the reference. */
-static char *text_of(json_t *json)
-{
-    char *text = json_dumps(json, JSON_COMPACT);
-
-    MUST(text != NULL);
-    json_decref(json);
-    return text;
-}
-
 void job_ask(struct job *job, const char *verb, json_t *args, job_fn *then)
 {
-    char *text = text_of(args);
+    char *text = json_into_text(args, JSON_COMPACT);
     const struct apm2_question question = {verb, text, job->timeout_ms};
 
     job_await(job, apm2_call_ask(job->session, &question, &job->call, &job->why), then);
@@ -158,7 +149,8 @@ void job_ask(struct job *job, const char *verb, json_t *args, job_fn *then)
 
 void job_submit(struct job *job, const char *type, json_t *payload, job_fn *then)
 {
-    char *text = text_of(json_pack("{s:s, s:o}", "type", type, "payload", payload));
+    char *text =
+        json_into_text(json_pack("{s:s, s:o}", "type", type, "payload", payload), JSON_COMPACT);
     const struct apm2_event_options options = {.size = sizeof(options),
                                                .json = text,
                                                .timeout_ms = job->timeout_ms,

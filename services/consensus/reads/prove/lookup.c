@@ -120,19 +120,6 @@ static void answer_from(struct lookup *lookup, struct looked_up *at)
         answer(lookup, APM_OK, record_json(at, lookup->seq, &record));
 }
 
-static bool parse_bundles(const struct lookup *lookup, const struct blobs *bundles,
-                          struct bundle_view *ret_views)
-{
-    size_t cursor = 0;
-    struct span bytes;
-
-    for (uint32_t i = 0; i < bundles->n; i++)
-        if (!blobs_next(bundles, &cursor, &bytes) ||
-            bundle_parse(bytes, &lookup->reads->roster->genesis->chain, &ret_views[i]) != BUNDLE_OK)
-            return false;
-    return true;
-}
-
 /* If this returns without an answer, the block does not match what the store said about it. */
 static void on_row(void *context, const struct store_committed *row)
 {
@@ -145,7 +132,7 @@ static void on_row(void *context, const struct store_committed *row)
         return;
     struct bundle_view *views = mem_new(bundles->n + 1, sizeof(*views));
     at.block = (struct ledger_block){lookup->height, views, bundles->n};
-    if (parse_bundles(lookup, bundles, views) &&
+    if (bundle_parse_all(bundles, &lookup->reads->roster->genesis->chain, views) &&
         records_begin(&at.records, replica_ledger(lookup->reads->replica), &at.block,
                       row->outcomes) == RECORDS_OK)
         answer_from(lookup, &at);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <stdio.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
@@ -65,15 +66,6 @@ static void end(struct etcd_grant *grant, bool is_there)
     grant->done(grant->state);
 }
 
-static char *dump(json_t *json)
-{
-    char *text = json_dumps(json, JSON_COMPACT);
-
-    MUST(text != NULL);
-    json_decref(json);
-    return text;
-}
-
 /* Takes the payload, and adds the resource. */
 static void submit(struct etcd_grant *grant, const char *type, json_t *payload, pending_fn *done)
 {
@@ -82,7 +74,8 @@ static void submit(struct etcd_grant *grant, const char *type, json_t *payload, 
     struct apm2_call *call;
 
     MUST(json_object_set_new(payload, "resource", json_string(grant->resource)) == 0);
-    char *text = dump(json_pack("{s:s, s:o}", "type", type, "payload", payload));
+    char *text =
+        json_into_text(json_pack("{s:s, s:o}", "type", type, "payload", payload), JSON_COMPACT);
     const struct apm2_event_options options = {
         .size = sizeof(options), .json = text, .timeout_ms = etcd_request_left_ms(request)};
     if (apm2_call_event(caller_session(request->caller), &options, &call, &why))
@@ -143,8 +136,9 @@ enum age { OF_ANY_AGE, SINCE_RECOVERY };
 static void find(struct etcd_grant *grant, enum age age, void (*found)(struct etcd_grant *grant))
 {
     struct etcd_request *request = grant->request;
-    char *args = dump(json_pack("{s:s, s:b}", "resource", grant->resource, "since_recovery",
-                                age == SINCE_RECOVERY));
+    char *args = json_into_text(json_pack("{s:s, s:b}", "resource", grant->resource,
+                                          "since_recovery", age == SINCE_RECOVERY),
+                                JSON_COMPACT);
     const struct apm2_question question = {"leases", args, etcd_request_left_ms(request)};
     struct apm2_error_detail why;
     struct apm2_call *call;
