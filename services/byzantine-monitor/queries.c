@@ -107,11 +107,7 @@ static void set_acknowledgement(json_t *json, const struct store_row *row)
 
 static void set_record(json_t *json, struct span record)
 {
-    char *text = mem_new(2 * record.size + 1, 1);
-
-    hex_encode(record.data, record.size, text);
-    json_object_set_new(json, "record", json_string(text));
-    free(text);
+    json_object_set_new(json, "record", json_of_span_hex(record));
 }
 
 static json_t *row_json(const struct store_row *row)

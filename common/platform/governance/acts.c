@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/platform/json/json_field.h"
 #include "common/platform/keys/kernel_schema.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
@@ -76,10 +77,7 @@ json_t *acts_to_json(const struct acts *acts)
     json_t *json = json_array();
 
     for (uint32_t i = 0; i < acts->n; i++) {
-        char *hex = mem_new(2 * acts->events[i].size + 1, 1);
-        hex_encode(acts->events[i].data, acts->events[i].size, hex);
-        (void)json_array_append_new(json, json_string(hex));
-        free(hex);
+        (void)json_array_append_new(json, json_of_span_hex(acts->events[i]));
     }
     return json;
 }

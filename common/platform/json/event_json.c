@@ -1,12 +1,9 @@
 #include "common/platform/json/event_json.h"
 
-#include <stdlib.h>
-
 #include "common/platform/json/edits_json.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_input.h"
 #include "common/pure/base/ssh_key.h"
-#include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
@@ -315,11 +312,7 @@ enum apm_err event_json_parse(struct span line, const struct event_json_context 
 
 static json_t *hex_of(const void *bytes, size_t size)
 {
-    char *text = mem_new(2 * size + 1, 1);
-
-    hex_encode(bytes, size, text);
-    json_t *json = json_string(text);
-    free(text);
+    json_t *json = json_of_span_hex(span_of(bytes, size));
     return json;
 }
 

@@ -255,10 +255,7 @@ static void write_credential(json_t *json, struct caller_credential credential,
     json_t *list = json_array();
     for (uint32_t i = 0; i < authorities->n; i++) {
         const struct span der = client_authorities_at(authorities, i);
-        char *hex = mem_new(2 * der.size + 1, 1);
-        hex_encode(der.data, der.size, hex);
-        (void)json_array_append_new(list, json_string(hex));
-        free(hex);
+        (void)json_array_append_new(list, json_of_span_hex(der));
     }
     (void)json_object_set_new(json, "common_name", json_string(authorities->name));
     (void)json_object_set_new(json, "authorities", list);

@@ -8,7 +8,6 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
-#include "common/pure/base/must.h"
 
 #define FILE_BYTES_MAX (256u * KIB)
 /* Under a second, so that a service with one turn a second looks in each. */
@@ -120,13 +119,13 @@ static bool feed_keys_from_json(const json_t *list, struct feed_keys *ret_keys)
     return true;
 }
 
-static json_t *t0_to_json(const struct t0_set *t0)
+json_t *t0_to_json(const struct t0_set *t0)
 {
     json_t *keys = json_array();
 
     for (uint32_t i = 0; i < t0->n; i++)
         json_array_append_new(keys, json_of_hex(t0->keys[i].b, 32));
-    return json_pack("{s:i,s:o}", "threshold", (int)t0->threshold, "keys", keys);
+    return json_pack("{s:o,s:i}", "keys", keys, "threshold", (int)t0->threshold);
 }
 
 /* Where none are named, those of genesis stay. */

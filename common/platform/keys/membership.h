@@ -70,4 +70,6 @@ void membership_follow(const char *run_dir, const struct genesis *genesis,
  * a validator is at another address: follow them anew. */
 bool membership_has_changed(struct membership_view *view, uint64_t now_ms);
 
+/* {"keys": [...], "threshold": N}, as files and answers have it. */
+json_t *t0_to_json(const struct t0_set *t0);
 #endif

@@ -5,8 +5,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
-#include "common/pure/base/must.h"
 
 /* ---- cards ---- */
 

@@ -22,8 +22,7 @@ WARN_UNUSED enum apm_err file_replace(const char *path, struct span content);
 /* The same, but refuses to replace an existing file: APM_ERR_BAD_INPUT. */
 WARN_UNUSED enum apm_err file_create(const char *path, struct span content);
 
-/* Writes all of the bytes, also after a signal or a short write. Returns 0, or the error's number.
- */
+/* Writes all bytes, also after a signal or a short write. Returns 0, or the error's number. */
 int file_write_all(int fd, struct span bytes);
 /* mkdir -p with mode 0700 for what is missing. */
 WARN_UNUSED enum apm_err file_make_dirs(const char *path);

@@ -10,11 +10,6 @@ static struct span after(struct span text, size_t size)
     return size < text.size ? span_of(text.data + size, text.size - size) : span_of("", 0);
 }
 
-static bool begins(struct span text, const char *start)
-{
-    return text.size >= strlen(start) && memcmp(text.data, start, strlen(start)) == 0;
-}
-
 /* Is the first character in this range? Both ends have the same length in UTF-8. */
 static bool begins_between(struct span text, const char *first, const char *last)
 {
@@ -33,20 +28,22 @@ static struct span first_line(struct span text)
 
 const char *text_flaw_of_space(struct span text)
 {
-    if (begins(text, "\u00a0") || begins(text, "\u202f") || begins(text, "\u2007"))
+    if (span_begins_with_text(text, "\u00a0") || span_begins_with_text(text, "\u202f") ||
+        span_begins_with_text(text, "\u2007"))
         return "replace the no-break spaces by plain ones";
-    if (begins_between(text, "\u2000", "\u200a") || begins(text, "\u3000"))
+    if (begins_between(text, "\u2000", "\u200a") || span_begins_with_text(text, "\u3000"))
         return "replace the typographic spaces by plain ones";
     if (begins_between(text, "\u200b", "\u200f") || begins_between(text, "\u2028", "\u2029") ||
-        begins(text, "\u2060") || begins(text, "\ufeff") || begins(text, "\u00ad"))
+        span_begins_with_text(text, "\u2060") || span_begins_with_text(text, "\ufeff") ||
+        span_begins_with_text(text, "\u00ad"))
         return "remove the invisible character, such as a zero-width space or a byte order mark";
     return NULL;
 }
 
 const char *text_flaw_of_quote(struct span text)
 {
-    return begins_between(text, "\u2018", "\u201f") || begins(text, "\u00ab") ||
-                   begins(text, "\u00bb")
+    return begins_between(text, "\u2018", "\u201f") || span_begins_with_text(text, "\u00ab") ||
+                   span_begins_with_text(text, "\u00bb")
                ? "replace the typographic quotes by plain double quotes"
                : NULL;
 }
@@ -54,9 +51,9 @@ const char *text_flaw_of_quote(struct span text)
 const char *text_flaw_of_markup(struct span text)
 {
     for (; text.size > 0; text = after(text, first_line(text).size + 1)) {
-        if (begins(text, "```") || begins(text, "~~~"))
+        if (span_begins_with_text(text, "```") || span_begins_with_text(text, "~~~"))
             return FENCE_ADVICE;
-        if (begins(text, "<<<<<<< "))
+        if (span_begins_with_text(text, "<<<<<<< "))
             return "resolve the merge conflict that <<<<<<< marks";
     }
     return NULL;
@@ -75,13 +72,13 @@ static const char *flaw_of_yaml_line(struct span line)
 {
     if (line.size > 0 && memchr(line.data, '\t', line.size) != NULL)
         return "this line has a tab, and YAML needs spaces";
-    while (begins(line, " "))
+    while (span_begins_with_text(line, " "))
         line = after(line, 1);
-    if (begins(line, "```"))
+    if (span_begins_with_text(line, "```"))
         return FENCE_ADVICE;
-    if (begins(line, "//") || begins(line, "/*"))
+    if (span_begins_with_text(line, "//") || span_begins_with_text(line, "/*"))
         return "a comment in YAML begins with #";
-    if (begins(line, "> "))
+    if (span_begins_with_text(line, "> "))
         return "remove a mail's \"> \" quoting";
     return find(line, text_flaw_of_space);
 }

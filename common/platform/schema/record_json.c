@@ -21,10 +21,7 @@ static void set_hash(json_t *json, const char *name, const struct hash *hash)
 
 static void set_key(json_t *json, const char *name, const struct key *key)
 {
-    char text[65];
-
-    hex_encode(key->b, sizeof(key->b), text);
-    json_object_set_new(json, name, json_string(text));
+    json_object_set_new(json, name, json_of_span_hex(span_of(key->b, sizeof(key->b))));
 }
 
 static void set_outcome(json_t *json, uint8_t code)

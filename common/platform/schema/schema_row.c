@@ -120,11 +120,7 @@ json_t *schema_row_json(const struct schema_row *row, bool is_newest)
 
 void schema_row_put_definition(json_t *json, struct span bytes)
 {
-    char *hex = mem_new(2 * bytes.size + 1, 1);
-
-    hex_encode(bytes.data, bytes.size, hex);
-    (void)json_object_set_new(json, "definition", json_string(hex));
-    free(hex);
+    (void)json_object_set_new(json, "definition", json_of_span_hex(bytes));
 }
 
 uint8_t *schema_row_take_definition(const struct schema_row *row, const json_t *json)

@@ -88,15 +88,22 @@ enum apm_err cluster_files_read_host(struct cluster *ret_cluster, struct buf *re
 
 /* ---- contexts ---- */
 
+bool cluster_files_user_dir(const char *variable, const char *fallback, const char *name, char *out,
+                            size_t capacity)
+{
+    const char *chosen = getenv(variable), *home = getenv("HOME");
+    int n = -1;
+
+    if (chosen != NULL && chosen[0] == '/')
+        n = snprintf(out, capacity, "%s/%s", chosen, name);
+    else if (home != NULL && home[0] == '/')
+        n = snprintf(out, capacity, "%s/%s/%s", home, fallback, name);
+    return n > 0 && (size_t)n < capacity;
+}
+
 bool cluster_files_contexts_dir(char out[CLUSTER_PATH_MAX])
 {
-    const char *config = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
-    int n = -1;
-    if (config != NULL && config[0] == '/')
-        n = snprintf(out, CLUSTER_PATH_MAX, "%s/apm2", config);
-    else if (home != NULL && home[0] == '/')
-        n = snprintf(out, CLUSTER_PATH_MAX, "%s/.config/apm2", home);
-    return n > 0 && n < (int)CLUSTER_PATH_MAX;
+    return cluster_files_user_dir("XDG_CONFIG_HOME", ".config", "apm2", out, CLUSTER_PATH_MAX);
 }
 
 bool cluster_files_contexts_path(char out[CLUSTER_PATH_MAX + 16])

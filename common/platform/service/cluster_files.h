@@ -47,6 +47,10 @@ WARN_UNUSED enum apm_err cluster_files_read(const char *dir, struct cluster *ret
 WARN_UNUSED enum apm_err cluster_files_read_host(struct cluster *ret_cluster,
                                                  struct buf *ret_message);
 
+/* Where this user keeps one kind of files: `name` in the folder that the XDG variable names, or
+ * else in `fallback` below the home. False: neither is set, or the path is too long. */
+bool cluster_files_user_dir(const char *variable, const char *fallback, const char *name, char *out,
+                            size_t capacity);
 /* Where contexts.json is. Both return false for a user without a home directory. */
 bool cluster_files_contexts_dir(char out[CLUSTER_PATH_MAX]);
 bool cluster_files_contexts_path(char out[CLUSTER_PATH_MAX + 16]);

@@ -173,6 +173,11 @@ static inline bool span_begins_with(struct span span, struct span prefix)
     return span.size >= prefix.size && span_eq(span_of(span.data, prefix.size), prefix);
 }
 
+static inline bool span_begins_with_text(struct span span, const char *prefix)
+{
+    return span_begins_with(span, span_of_text(prefix));
+}
+
 /* Bytewise, and a prefix comes before what it begins. This is the order of names and keys. */
 static inline int span_cmp(struct span a, struct span b)
 {

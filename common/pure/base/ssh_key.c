@@ -15,11 +15,6 @@ struct ssh_key_blob ssh_key_blob_of(const struct key *key)
     return blob;
 }
 
-static bool begins(struct span text, const char *start)
-{
-    return text.size >= strlen(start) && memcmp(text.data, start, strlen(start)) == 0;
-}
-
 static bool contains(struct span text, const char *part)
 {
     return text.size > 0 && memmem(text.data, text.size, part, strlen(part)) != NULL;
@@ -49,9 +44,11 @@ static size_t blank_size(struct span text)
 
     if (first < 0x80)
         return first == ' ' || first == '\t' || first == '\r' || first == '\n' || first == '>';
-    if (begins(text, "\xc2\xa0"))
+    if (span_begins_with_text(text, "\xc2\xa0"))
         return 2;
-    return begins(text, "\xef\xbb\xbf") ? 3 : 0; /* joined files may each have a byte order mark */
+    return span_begins_with_text(text, "\xef\xbb\xbf")
+               ? 3
+               : 0; /* joined files may each have a byte order mark */
 }
 
 /* An option such as command="echo a b" is one word. The result is empty at the end of the text. */
@@ -67,7 +64,7 @@ static struct span take_word(struct span *text)
         if (!is_quoted && blank_size(rest) > 0)
             break;
         is_quoted ^= rest.data[0] == '"';
-        size += rest.data[0] == '\\' && begins(rest, "\\\"") ? 2 : 1;
+        size += rest.data[0] == '\\' && span_begins_with_text(rest, "\\\"") ? 2 : 1;
     }
     return take(text, size);
 }
@@ -90,17 +87,19 @@ static bool decode(struct span digits, struct key *ret_key)
 
 static enum ssh_key_verdict judge(struct span type, struct span digits, struct key *ret_key)
 {
-    if (type.size == strlen(SSH_KEY_TYPE) && begins(type, SSH_KEY_TYPE))
+    if (type.size == strlen(SSH_KEY_TYPE) && span_begins_with_text(type, SSH_KEY_TYPE))
         return decode(digits, ret_key) ? SSH_KEY_OK : SSH_KEY_DAMAGED;
-    if (!begins(digits, "AAAA"))
+    if (!span_begins_with_text(digits, "AAAA"))
         return SSH_KEY_NONE;
-    if (begins(type, "sk-"))
+    if (span_begins_with_text(type, "sk-"))
         return SSH_KEY_FIDO;
     if (contains(type, "-cert-v01@"))
         return SSH_KEY_CERTIFICATE;
-    if (begins(type, "ssh-rsa"))
+    if (span_begins_with_text(type, "ssh-rsa"))
         return SSH_KEY_RSA;
-    return begins(type, "ssh-") || begins(type, "ecdsa-") ? SSH_KEY_OTHER_TYPE : SSH_KEY_NONE;
+    return span_begins_with_text(type, "ssh-") || span_begins_with_text(type, "ecdsa-")
+               ? SSH_KEY_OTHER_TYPE
+               : SSH_KEY_NONE;
 }
 
 /* A line may have been wrapped after the key's type, so the digits may begin `later_lines`. */
@@ -115,7 +114,7 @@ static enum ssh_key_verdict read_line(struct span line, struct span later_lines,
             judge(word, next.size > 0 ? next : take_word(&later_lines), ret_key);
         if (verdict != SSH_KEY_NONE)
             return is_marked ? SSH_KEY_MARKED : verdict;
-        is_marked |= contains(word, "cert-authority") || begins(word, "@revoked");
+        is_marked |= contains(word, "cert-authority") || span_begins_with_text(word, "@revoked");
         word = next;
     }
     return SSH_KEY_NONE;

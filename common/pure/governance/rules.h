@@ -10,7 +10,8 @@
 #include <stdint.h>
 
 /* Each version after the first is named for what it brings. */
-#define RULES_PROMPT_CLEANUP 2u /* new leases free those that are over (authority/lookup/lease.c) */
+#define RULES_PROMPT_CLEANUP 2u /* new leases free those that are over (authority/lookup/lease.c)  \
+                                 */
 #define RULES_QUEUES 3u         /* waiters get a lease in order (authority/apply/lease_wait.h) */
 
 /* From these rules on a recovery expires, may seat new keys, and raises all tokens (EPOCH 7). */
@@ -31,7 +32,8 @@
 /* From these rules on the state holds objects, and their events have a surcharge (cost.h). */
 #define RULES_OBJECTS 3u
 
-/* From these rules on, types can be registered, and their steps are executed (authority/type/type.h). */
+/* From these rules on, types can be registered, and their steps are executed
+ * (authority/type/type.h). */
 #define RULES_TYPES 3u
 
 /* Every node reads the message `batch`. */
@@ -57,7 +59,8 @@
 #define RULES_TRANSACTIONS 4u
 /* From these rules on a lease may have grace (authority/lease/lease_grace.h). */
 #define RULES_GRACE 4u
-/* From these rules on T0 can raise all revisions (authority/state/token.h). */
+/* From these rules on T0 can raise all revisions
+ * (authority/state/token.h). */
 #define RULES_RAISED_REVISIONS 4u
 /* Every node answers a stream's question with "wakes" as soon as it has any new record. */
 #define RULES_WAKING 4u
@@ -68,8 +71,8 @@
 /* From these rules on observations merge alike in any order (observe/merge.h), and the cuts of
  * anchors are sealed. */
 #define RULES_LAWFUL_MERGE 5u
-/* From these rules on an actor's first key is kept through its own rotations (authority/lookup/actor.h).
- */
+/* From these rules on an actor's first key is kept through its own rotations
+ * (authority/lookup/actor.h). */
 #define RULES_ORIGINS 5u
 
 /* From these rules on a namespace can be joint (authority/lookup/member.h, root_acts.h). */
@@ -87,10 +90,11 @@
 /* From these rules on one assignment sets the room (room.h), genesis may set the limits of objects,
  * and an event can use all the room that its own deletes free (authority/apply/object_write.c). */
 #define RULES_ROOM 5u
-/* From these rules on T0 can raise all revisions to a number of its choice (authority/state/token.h). */
+/* From these rules on T0 can raise all revisions to a number of its choice
+ * (authority/state/token.h). */
 #define RULES_CHOSEN_REVISIONS 5u
 /* From these rules on a `oneOf` without a required tag can be widened (schema/union_cover.c), and a
- * retirement takes none of a namespace's room for types (authority/type/type.h). */
+ * retirement takes none of a namespace's room for types (type.h in authority/). */
 #define RULES_UNTAGGED_UNIONS 5u
 #define RULES_FREE_RETIREMENT 5u
 

@@ -8,7 +8,6 @@
 #include "common/platform/os/log.h"
 #include "common/platform/service/admin.h"
 #include "common/platform/service/admin_json.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/event/refusal.h"
 #include "services/anti-entropy/merged/awaited.h"
 #include "services/anti-entropy/requests/lookups.h"
@@ -78,9 +77,8 @@ static enum apm_err read_state(struct reading *reading)
     if (err == APM_OK)
         err = operation->answer(reading);
     if (reading->next.size > 0) {
-        char next[2 * ENTRY_KEY_BYTES_MAX + 1];
-        hex_encode(reading->next.bytes, reading->next.size, next);
-        json_object_set_new(reading->answer, "next", json_string(next));
+        json_object_set_new(reading->answer, "next",
+                            json_of_span_hex(span_of(reading->next.bytes, reading->next.size)));
     }
     return err;
 }

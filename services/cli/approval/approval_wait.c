@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
-#include "common/pure/base/must.h"
 #include "common/pure/event/event.h"
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"

@@ -249,15 +249,10 @@ static enum apm_err find_dev_dir(const char *asked, char ret_dir[CLUSTER_PATH_MA
 
 static enum apm_err default_dir(char ret_dir[CLUSTER_PATH_MAX], struct command_error *error)
 {
-    const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
-    int n = 0;
     if (geteuid() == 0)
-        n = snprintf(ret_dir, CLUSTER_PATH_MAX, "/var/lib/apm2-dev");
-    else if (state != NULL && state[0] == '/')
-        n = snprintf(ret_dir, CLUSTER_PATH_MAX, "%s/apm2/dev", state);
-    else if (home != NULL && home[0] == '/')
-        n = snprintf(ret_dir, CLUSTER_PATH_MAX, "%s/.local/state/apm2/dev", home);
-    if (n <= 0 || n >= (int)CLUSTER_PATH_MAX)
+        (void)snprintf(ret_dir, CLUSTER_PATH_MAX, "/var/lib/apm2-dev");
+    else if (!cluster_files_user_dir("XDG_STATE_HOME", ".local/state", "apm2/dev", ret_dir,
+                                     CLUSTER_PATH_MAX))
         return command_fail(error, APM_ERR_USAGE, "HOME is not set: use --dir DIR");
     return APM_OK;
 }

@@ -121,15 +121,11 @@ static enum apm_err choose_database(const struct invocation *invocation, const s
 static void open_keep(struct verify_keep *keep, const struct hash *chain, const char *node,
                       bool is_new)
 {
-    const char *cache = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
     char dir[VERIFY_KEEP_DIR_BYTES];
-    int n = -1;
+    const bool is_known =
+        cluster_files_user_dir("XDG_CACHE_HOME", ".cache", "apm2", dir, sizeof(dir));
 
-    if (cache != NULL && cache[0] == '/')
-        n = snprintf(dir, sizeof(dir), "%s/apm2", cache);
-    else if (home != NULL && home[0] == '/')
-        n = snprintf(dir, sizeof(dir), "%s/.cache/apm2", home);
-    verify_keep_open(keep, n > 0 && (size_t)n < sizeof(dir) ? dir : "", chain, node, is_new);
+    verify_keep_open(keep, is_known ? dir : "", chain, node, is_new);
 }
 
 /* A backup. */

@@ -13,14 +13,8 @@
 
 static bool folder(char out[CLUSTER_PATH_MAX])
 {
-    const char *state = getenv("XDG_STATE_HOME"), *home = getenv("HOME");
-    int n = -1;
-
-    if (state != NULL && state[0] == '/')
-        n = snprintf(out, CLUSTER_PATH_MAX, "%s/apm2/grants", state);
-    else if (home != NULL && home[0] == '/')
-        n = snprintf(out, CLUSTER_PATH_MAX, "%s/.local/state/apm2/grants", home);
-    return n > 0 && n < (int)CLUSTER_PATH_MAX;
+    return cluster_files_user_dir("XDG_STATE_HOME", ".local/state", "apm2/grants", out,
+                                  CLUSTER_PATH_MAX);
 }
 
 #define FILE_PATH_MAX (CLUSTER_PATH_MAX + 2 * sizeof(struct hash) + 2)

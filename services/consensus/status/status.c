@@ -2,7 +2,6 @@
  * from memory, without a quorum and without the database. */
 #include "services/consensus/status/status.h"
 
-#include "common/platform/json/json_field.h"
 #include "common/platform/keys/passphrase.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
@@ -324,15 +323,6 @@ static json_t *validator_json(const struct status *status, const struct verdict 
     return json;
 }
 
-static json_t *t0_json(const struct t0_set *t0)
-{
-    json_t *keys = json_array();
-
-    for (uint32_t i = 0; i < t0->n; i++)
-        json_array_append_new(keys, json_of_hex(t0->keys[i].b, sizeof(struct key)));
-    return json_pack("{s:o,s:i}", "keys", keys, "threshold", (int)t0->threshold);
-}
-
 /* T0 has approved them, and they have yet to come. */
 static json_t *candidates_json(const struct status *status)
 {
@@ -374,7 +364,7 @@ enum apm_err query_validators(const struct status *status, struct query_args *ar
     json_t *body =
         json_pack("{s:o,s:o,s:i,s:i,s:o}", "validators", list, "candidates",
                   candidates_json(status), "total", (int)status->roster->members->n, "active",
-                  (int)verdict.n_working, "t0", t0_json(&core_set(status->driver->core)->t0));
+                  (int)verdict.n_working, "t0", t0_to_json(&core_set(status->driver->core)->t0));
     json_object_set_new(body, "next_block_ms",
                         json_integer((json_int_t)driver_next_block_ms(status->driver)));
     json_object_set_new(

@@ -6,7 +6,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/must.h"
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
 #include "services/gateway/native/failure.h"

@@ -7,7 +7,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "services/libapm2/api/call.h"
 #include "services/libapm2/observe/cleanup_plan.h"
 #include "services/libapm2/observe/delivery.h"
@@ -50,10 +49,7 @@ static void renew_deadline(struct apm2_call *call, uint64_t default_ms)
 
 static json_t *cursor_json(const struct entry_key *cursor)
 {
-    char text[2 * ENTRY_KEY_BYTES_MAX + 1];
-
-    hex_encode(cursor->bytes, cursor->size, text);
-    return json_string(text);
+    return json_of_span_hex(span_of(cursor->bytes, cursor->size));
 }
 
 static void ask_for_page(struct apm2_call *call)

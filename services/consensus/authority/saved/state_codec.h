@@ -2,8 +2,8 @@
  * state_codec - the saved form of the executed state; private to the authority.
  *
  * Entries are written field by field and slot by slot, with their free lists in order: slot numbers
- * decide the order of records (clean_up in lease_end.c). Hash indexes, heaps and the keys of entries
- * are not written, but built again. What genesis fixes is not written either.
+ * decide the order of records (clean_up in lease_end.c). Hash indexes, heaps and the keys of
+ * entries are not written, but built again. What genesis fixes is not written either.
  *
  * The form of a state under released rules never changes, because validators with different
  * programs certify it together. A later field is written only under the rules that bring it.

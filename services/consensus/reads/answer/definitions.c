@@ -3,10 +3,7 @@
 #include "common/pure/event/login.h"
 #include "services/consensus/reads/answer/answers.h"
 
-#include <stdlib.h>
-
 #include "common/platform/os/log.h"
-#include "common/platform/os/mem.h"
 #include "services/consensus/authority/query/type_query.h"
 #include "services/consensus/query/query.h"
 

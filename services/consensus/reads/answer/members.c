@@ -11,15 +11,6 @@ static json_t *key_json(const struct key *key)
     return json_of_hex(key->b, sizeof(key->b));
 }
 
-static json_t *t0_json(const struct t0_set *t0)
-{
-    json_t *keys = json_array();
-
-    for (uint32_t i = 0; i < t0->n; i++)
-        json_array_append_new(keys, key_json(&t0->keys[i]));
-    return json_pack("{s:o,s:I}", "keys", keys, "threshold", (json_int_t)t0->threshold);
-}
-
 static json_t *validators_json(const struct membership *validators)
 {
     json_t *rows = json_array();
@@ -56,7 +47,7 @@ enum apm_err query_members(const struct reads *reads, struct query_args *args, s
     return admin_body(
         json_pack("{s:b,s:I,s:o,s:o,s:o,s:I,s:I}", "joint", authority_is_joint(authority, space),
                   "root_changes", (json_int_t)authority_root_changes(authority, space), "t0",
-                  t0_json(authority_t0(authority)), "validators",
+                  t0_to_json(authority_t0(authority)), "validators",
                   validators_json(reads->roster->members), "approved_keys",
                   grants_json(authority, space, json_object_get(query_json(args), "ids")),
                   "time_ms", (json_int_t)authority_time_ms(authority), "height",
