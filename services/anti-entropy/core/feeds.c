@@ -29,17 +29,12 @@ struct feed *feeds_find(const struct feeds *feeds, const struct hash *id)
     return is_there ? feeds->by_id[at] : NULL;
 }
 
-static bool is_text(const char *text, struct span span)
-{
-    return strlen(text) == span.size && memcmp(text, span.data, span.size) == 0;
-}
-
 uint32_t feeds_of(const struct feeds *feeds, struct span author)
 {
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < feeds->n; i++)
-        n += is_text(feeds->by_id[i]->author, author);
+        n += span_is_text(author, feeds->by_id[i]->author);
     return n;
 }
 
@@ -50,7 +45,7 @@ bool feeds_have_room(const struct feeds *feeds, struct span author)
 
 static bool is_sibling(const struct feed *feed, const struct feed_name *name)
 {
-    return is_text(feed->author, name->author) && is_text(feed->space, name->space);
+    return span_is_text(name->author, feed->author) && span_is_text(name->space, feed->space);
 }
 
 uint64_t feeds_next_incarnation(const struct feeds *feeds, const struct feed_name *name)
@@ -105,7 +100,7 @@ struct feed *feeds_insert(struct feeds *feeds, const struct feed_name *name)
 struct feed *feeds_own(const struct feeds *feeds, struct span space)
 {
     for (uint32_t i = 0; i < feeds->n; i++)
-        if (feeds->by_id[i]->is_own && is_text(feeds->by_id[i]->space, space))
+        if (feeds->by_id[i]->is_own && span_is_text(space, feeds->by_id[i]->space))
             return feeds->by_id[i];
     return NULL;
 }
@@ -178,7 +173,7 @@ uint32_t feeds_collect(const struct feeds *feeds, const struct feeds_page *page,
     for (uint32_t i = 0; i < feeds->n; i++) {
         const struct feed *feed = feeds->by_id[i];
         if (feed->durable.size > 0 && feed_id_cmp(&feed->id, &page->after) > 0 &&
-            (page->space.size == 0 || is_text(feed->space, page->space)))
+            (page->space.size == 0 || span_is_text(page->space, feed->space)))
             ret_positions[n++] = feed->durable;
     }
     return n;
@@ -247,7 +242,7 @@ void feed_forget(struct feeds *feeds, struct feed *feed)
 struct author_load feeds_load_of(const struct feeds *feeds, struct span author)
 {
     for (uint32_t i = 0; i < VALIDATORS_MAX; i++)
-        if (is_text(feeds->loads[i].author, author))
+        if (span_is_text(author, feeds->loads[i].author))
             return feeds->loads[i];
     return (struct author_load){.state_bytes = 0};
 }

@@ -10,14 +10,9 @@
 static void print_names(const char *label, const json_t *names)
 {
     char text[512] = "nobody";
-    size_t used = 0;
 
-    for (size_t i = 0; i < json_array_size(names) && used < sizeof(text); i++) {
-        const char *name = json_string_value(json_array_get(names, i));
-        int n = snprintf(text + used, sizeof(text) - used, "%s%s", i > 0 ? ", " : "",
-                         name != NULL ? name : "?");
-        used += n > 0 ? (size_t)n : 0;
-    }
+    if (json_array_size(names) > 0)
+        names_text(names, text, sizeof(text));
     print_field(label, "%s", text);
 }
 

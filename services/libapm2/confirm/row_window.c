@@ -108,8 +108,7 @@ static bool is_in_scope(const struct row_window *window, const struct row *row)
     const struct span scope = log_text(window->scope);
     const struct span prefix = row->values[ROW_CAPABILITY_PREFIX].bytes;
 
-    return row->table != ROWS_CAPABILITIES ||
-           (prefix.size >= scope.size && span_eq(span_of(prefix.data, scope.size), scope));
+    return row->table != ROWS_CAPABILITIES || span_begins_with(prefix, scope);
 }
 
 void row_window_take(struct row_window *window, const struct row *row)

@@ -146,7 +146,7 @@ bool row_walk_next(struct row_walk *walk, struct row *ret_row)
         if (!read_slot(walk, walk->slot++, &found) || is_ended_login(&found.row))
             continue;
         const struct span name = found.row.values[0].bytes;
-        if (name.size >= prefix.size && span_eq(span_of(name.data, prefix.size), prefix)) {
+        if (span_begins_with(name, prefix)) {
             walk->has_failed |= found.is_unknown;
             *ret_row = found.row;
             return true;

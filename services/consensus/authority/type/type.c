@@ -41,11 +41,6 @@ static void *pool_take(struct type_pool *pool, size_t size)
     return pool->bytes + at;
 }
 
-static bool begins_with(struct span name, struct span prefix)
-{
-    return name.size >= prefix.size && memcmp(name.data, prefix.data, prefix.size) == 0;
-}
-
 /* How many prefixes come before the name, or are equal to it. */
 static uint32_t count_up_to(const struct type_shelf *shelf, struct span name)
 {
@@ -67,8 +62,8 @@ struct type *type_find(const struct authority *authority, uint32_t space, struct
     const struct type_shelf *shelf = &authority->types->shelves[space];
     uint32_t n = count_up_to(shelf, name);
 
-    return n > 0 && begins_with(name, type_prefix(shelf->types[n - 1])) ? shelf->types[n - 1]
-                                                                        : NULL;
+    return n > 0 && span_begins_with(name, type_prefix(shelf->types[n - 1])) ? shelf->types[n - 1]
+                                                                             : NULL;
 }
 
 struct type *type_find_overlap(const struct authority *authority, uint32_t space,
@@ -77,7 +72,7 @@ struct type *type_find_overlap(const struct authority *authority, uint32_t space
     const struct type_shelf *shelf = &authority->types->shelves[space];
     uint32_t n = count_up_to(shelf, prefix);
 
-    if (n < shelf->n_types && begins_with(type_prefix(shelf->types[n]), prefix))
+    if (n < shelf->n_types && span_begins_with(type_prefix(shelf->types[n]), prefix))
         return shelf->types[n];
     return type_find(authority, space, prefix);
 }
