@@ -6,7 +6,6 @@
 #include <sodium.h>
 
 #include "common/platform/keys/keygen.h"
-#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"

@@ -9,7 +9,6 @@
 #include "common/platform/keys/kernel_schema.h"
 #include "common/platform/keys/keygen.h"
 #include "common/platform/net/greeting.h"
-#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/governance/rules.h"

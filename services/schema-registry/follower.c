@@ -2,11 +2,9 @@
 
 #include <stdlib.h>
 
-#include "common/platform/json/json_field.h"
 #include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
-#include "common/pure/base/hash.h"
 
 /* Between passes that nobody waits for. A query starts a pass of its own. */
 #define PERIOD_MS 2000u

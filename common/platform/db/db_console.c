@@ -12,7 +12,6 @@
 #include "common/platform/db/db_open.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/ids.h"
 #include "common/pure/base/must.h"
 
 /* For the second connection, which asks for whom the first one waits. */

@@ -11,7 +11,6 @@
 
 #include "common/platform/db/db_schema.h"
 #include "common/pure/base/hash.h"
-#include "common/pure/base/must.h"
 
 /* How long another session may hold our advisory lock before it counts as another process: the
  * server notices late that a client of ours has died. */

@@ -2,8 +2,6 @@
 
 #include "common/platform/governance/change.h"
 #include "common/platform/os/log.h"
-#include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
 
 void board_destroy(struct board **board)

@@ -4,7 +4,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/genesis_start.h"
 #include "common/platform/keys/kernel_schema.h"
-#include "common/pure/base/must.h"
 
 #define GENESIS_FIELDS 8u /* and `signatures` */
 #define CREATED_MAX_MS ((1ull << 53) - 1)

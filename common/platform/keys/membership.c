@@ -7,7 +7,6 @@
 #include "common/platform/json/json_input.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 
 #define FILE_BYTES_MAX (256u * KIB)
 /* Under a second, so that a service with one turn a second looks in each. */

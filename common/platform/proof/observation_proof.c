@@ -5,7 +5,6 @@
 
 #include "common/platform/json/json_show.h"
 #include "common/platform/json/json_field.h"
-#include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/proof/entry_json.h"
 

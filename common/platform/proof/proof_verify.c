@@ -7,7 +7,6 @@
 #include "common/platform/json/json_input.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/text.h"
-#include "common/platform/json/json_field.h"
 #include "common/platform/proof/observation_proof.h"
 
 enum proof_verdict proof_check_evidence(const struct proof *proof,

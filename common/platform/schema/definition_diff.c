@@ -4,7 +4,6 @@
 
 #include "common/platform/os/mem.h"
 #include "common/platform/schema/definition_json.h"
-#include "common/platform/schema/value_json.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/one_line.h"
 #include "common/platform/json/json_show.h"

@@ -7,7 +7,6 @@
 #include "common/pure/base/ssh_key.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/schema/value_json.h"
-#include "common/pure/base/limits.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/quantity.h"
 #include "common/pure/base/text.h"

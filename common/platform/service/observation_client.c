@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "common/platform/os/clock.h"
-#include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/sibling.h"
 #include "common/pure/base/must.h"

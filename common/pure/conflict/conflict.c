@@ -1,7 +1,5 @@
 #include "common/pure/conflict/conflict.h"
 
-#include "common/pure/base/hash.h"
-
 /* Reports take a moment to spread. Writes that cross within it are simply ordered by their stamps.
  */
 #define SPREAD_MS 1500u

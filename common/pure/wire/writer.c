@@ -5,7 +5,6 @@
 #include <msgpack/pack.h>
 
 #include "common/pure/base/must.h"
-#include "common/pure/wire/wire_desc.h"
 #include "common/pure/wire/wire_quick.h"
 
 /* msgpack-c chooses the shortest forms and hands its bytes to this function. */

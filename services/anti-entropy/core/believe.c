@@ -1,8 +1,6 @@
 /* Heads and records from peers: the cheapest checks first. */
 #include "services/anti-entropy/core/exchange_state.h"
 
-#include "common/pure/base/hash.h"
-
 /* An author's entries in the state, which holds those of its evidence and governance too. */
 #define STATE_SHARES_MAX 4u
 

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/conflict/conflict.h"
 

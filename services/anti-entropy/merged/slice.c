@@ -1,7 +1,6 @@
 #include "services/anti-entropy/merged/slice.h"
 
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/observe/witness.h"
 
 /* For a report's signature and claim. */

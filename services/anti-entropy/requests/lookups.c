@@ -5,7 +5,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/proof/entry_json.h"
 #include "common/platform/proof/proof.h"
-#include "common/pure/base/hash.h"
 #include "services/anti-entropy/requests/values.h"
 #include "common/platform/os/log.h"
 

@@ -3,7 +3,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "services/anti-entropy/requests/entry_paths.h"
 
 #define ANCHOR_WAIT_MS 20000u

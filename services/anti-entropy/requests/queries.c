@@ -3,10 +3,8 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
-#include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
-#include "common/platform/service/admin.h"
 #include "common/platform/service/admin_json.h"
 #include "common/pure/event/refusal.h"
 #include "services/anti-entropy/merged/awaited.h"

@@ -3,7 +3,6 @@
 
 #include "common/platform/ledger/query/ledger_read.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/must.h"
 
 #define FENCE "apm2-anti-entropy"
 #define SCHEMA_MIN 16u

@@ -2,9 +2,7 @@
 
 #include <stdlib.h>
 
-#include "common/platform/json/json_field.h"
 #include "common/platform/json/json_show.h"
-#include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/proof/entry_json.h"

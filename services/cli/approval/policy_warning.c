@@ -10,7 +10,6 @@
 #include "services/cli/cluster/key_names.h"
 #include "services/cli/cluster/reading.h"
 #include "services/cli/line/confirm.h"
-#include "services/cli/output/output_text.h"
 
 #define ANCESTORS_MAX 17u
 

@@ -5,8 +5,6 @@
 #include <string.h>
 
 #include "common/platform/os/clock.h"
-#include "common/platform/os/log.h"
-#include "common/pure/base/must.h"
 #include "services/cli/cluster/session_key.h"
 #include "services/libapm2/apm2_command.h"
 

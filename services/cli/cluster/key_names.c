@@ -7,7 +7,6 @@
 #include "common/platform/json/json_show.h"
 #include "common/platform/schema/policy_json.h"
 #include "services/cli/cluster/reading.h"
-#include "services/cli/output/output_text.h"
 
 /* The given names, or with `logins` those of these keys' logins. NULL: they cannot be read. */
 static json_t *read_names(const struct invocation *invocation, json_t *logins)

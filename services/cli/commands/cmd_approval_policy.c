@@ -7,7 +7,6 @@
 #include "services/cli/cluster/key_names.h"
 #include "services/cli/gateway/caller_votes.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
 #include "services/cli/schema/schema_source.h"
 #include "services/cli/submit/actor_key.h"
 #include "common/platform/schema/policy_json.h"

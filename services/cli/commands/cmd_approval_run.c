@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
 #include "services/cli/approval/approval_wait.h"
 #include "services/cli/output/output_text.h"

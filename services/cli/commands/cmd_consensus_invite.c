@@ -4,7 +4,6 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/governance/token.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_text.h"
 
 #define LIFE_MS 86400000u /* a day: also the most that a node allows */
 

@@ -5,7 +5,6 @@
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/object/key_naming.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
 #include "services/cli/submit/actor_key.h"
 
 static int list(const struct invocation *invocation)

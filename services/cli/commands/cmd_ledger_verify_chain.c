@@ -13,7 +13,6 @@
 #include "services/cli/ledger/ledger_advice.h"
 #include "services/cli/ledger/verify_height.h"
 #include "services/cli/ledger/verify_note.h"
-#include "services/cli/line/parse_value.h"
 
 #define PROGRESS_BLOCKS 500u
 

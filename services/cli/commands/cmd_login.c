@@ -15,7 +15,6 @@
 #include "services/cli/login/login_exchange.h"
 #include "services/cli/login/login_run.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
 
 #define TIMEOUT_MS 30000u
 

@@ -19,7 +19,6 @@
 #include "services/cli/ledger/ledger_arrival.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
 
 #define ANSWER_MS 2000u
 #define GENESIS_FILE_BYTES_MAX (1u * MIB)

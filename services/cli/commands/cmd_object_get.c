@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include "services/cli/object/object_read.h"
-#include "services/cli/object/object_write.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/output/value_text.h"

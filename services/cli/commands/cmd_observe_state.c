@@ -9,7 +9,6 @@
 #include "services/cli/output/output_text.h"
 #include "services/cli/observe/observer.h"
 #include "common/platform/json/json_field.h"
-#include "common/platform/os/mem.h"
 #include "common/platform/proof/entry_json.h"
 
 static void print_table(struct observer *observer, const json_t *all)

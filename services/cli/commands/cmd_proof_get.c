@@ -11,7 +11,6 @@
 #include "services/cli/ledger/archive_record.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
 #include "services/cli/submit/submitter.h"
 #include "services/cli/observe/observer.h"
 

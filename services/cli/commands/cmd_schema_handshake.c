@@ -5,7 +5,6 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/ask_diff.h"
 #include "services/cli/cluster/peer_name.h"
-#include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"
 #include "services/cli/schema/schema_copy.h"
 

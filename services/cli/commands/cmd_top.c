@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
-#include "common/platform/os/mem.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/output/output_text.h"

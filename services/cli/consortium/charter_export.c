@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "common/platform/json/json_field.h"
 #include "common/platform/json/json_show.h"
 #include "common/platform/os/mem.h"
 #include "services/cli/consortium/charter.h"

@@ -1,4 +1,3 @@
-#include "services/cli/dev/dev_claim.h"
 #include "services/cli/dev/dev_create.h"
 
 #include <dirent.h>

@@ -8,7 +8,6 @@
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/policy_text.h"
 #include "services/cli/cluster/reading.h"
-#include "services/cli/output/output_text.h"
 #include "services/cli/submit/actor_key.h"
 
 #define PATIENCE "2s"

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
-#include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
 #include "services/cli/cluster/ask.h"
 #include "services/libapm2/apm2_command.h"

@@ -10,7 +10,6 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/line/key_file.h"
 #include "services/cli/output/output_json.h"
-#include "services/cli/output/output_text.h"
 #include "services/cli/submit/actor_key.h"
 
 #define IDS_BYTES_MAX 200u

@@ -2,7 +2,6 @@
 
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/os/clock.h"
-#include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/governance/acts_text.h"

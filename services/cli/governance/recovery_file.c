@@ -6,7 +6,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/succession.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/cert/recovery_expiry.h"
 

@@ -2,7 +2,6 @@
 
 #include "common/platform/keys/succession.h"
 #include "common/platform/os/clock.h"
-#include "common/pure/base/hash.h"
 #include "services/cli/governance/standing.h"
 #include "services/cli/output/output_text.h"
 

@@ -5,11 +5,9 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/keygen.h"
 #include "common/platform/net/endpoint.h"
-#include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/governance/ask_inviter.h"
-#include "services/cli/output/output_text.h"
 
 #define ASK_MS 3000u
 #define LISTENS_MS 1000

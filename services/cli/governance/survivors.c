@@ -14,7 +14,6 @@
 #include "services/cli/governance/pausing.h"
 #include "services/cli/governance/roll_call.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_text.h"
 
 #define PAUSE_MS 200u
 

@@ -6,11 +6,9 @@
 #include "common/platform/keys/succession.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/governance/roll_call.h"
 #include "services/cli/line/parse_value.h"
-#include "services/cli/output/output_text.h"
 
 #define ASK_MS 3000u
 #define PAUSE_MS 200u

@@ -5,7 +5,6 @@
 
 #include "common/platform/keys/genesis.h"
 #include "common/platform/keys/kernel_schema.h"
-#include "common/pure/base/hash.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/governance/ask_inviter.h"
 #include "services/cli/host/node_card.h"

@@ -6,7 +6,6 @@
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
-#include "services/cli/output/output_text.h"
 
 #define FAULTS_BYTES 600u
 

@@ -10,7 +10,6 @@
 #include "common/platform/net/http_client.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
-#include "services/cli/output/output_text.h"
 
 /* Not the token that every pod has: a gateway could replay that one at the Kubernetes API. */
 #define POD_TOKEN_FILE "/var/run/secrets/apm2/token"

@@ -13,7 +13,6 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/login.h"
-#include "services/cli/output/output_text.h"
 
 #define PAUSE_MS 1000
 

@@ -12,7 +12,6 @@
 #include "common/platform/os/clock.h"
 #include "services/cli/login/id_token.h"
 #include "services/cli/object/object_write.h"
-#include "services/cli/output/output_text.h"
 
 #define EXIT_NOT_RUN 126
 #define EXIT_NOT_FOUND 127

@@ -5,9 +5,7 @@
 
 #include "common/platform/json/json_show.h"
 #include "common/platform/json/json_field.h"
-#include "common/platform/json/msgpack_json.h"
 #include "common/platform/os/clock.h"
-#include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "services/cli/cluster/known_namespace.h"
 #include "services/cli/cluster/observation.h"

@@ -8,7 +8,6 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/file.h"
-#include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/observe/report.h"
 #include "services/cli/cluster/observation.h"

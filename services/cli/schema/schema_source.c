@@ -9,7 +9,6 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/known_namespace.h"
 #include "services/cli/cluster/reading.h"
-#include "services/cli/output/output_text.h"
 
 /* More than a chain can hold, so that a peer's list ends. */
 #define ROWS_MAX 65536u

@@ -7,7 +7,6 @@
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
 #include "services/cli/cluster/reading.h"
-#include "services/cli/output/output_text.h"
 #include "services/cli/submit/submit_input.h"
 #include "services/cli/submit/submit_report.h"
 

@@ -12,7 +12,6 @@
 #include "common/pure/base/owner.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/event/refusal.h"
-#include "common/pure/ledger/replay.h"
 #include "services/consensus/clients/outcome_leases.h"
 #include "services/consensus/clients/past_revisions.h"
 

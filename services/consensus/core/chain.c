@@ -1,8 +1,6 @@
 /* The window of blocks above the committed one. */
 #include "services/consensus/core/core_state.h"
 
-#include "common/pure/base/must.h"
-
 struct block *chain_find(struct core *core, const struct hash *id)
 {
     for (uint32_t i = 0; i < CHAIN_WINDOW; i++)

@@ -3,8 +3,6 @@
 
 #include <stddef.h>
 
-#include "common/pure/base/must.h"
-
 /* The record that keygen made with this key: nothing is signed yet. */
 static void take_spare(struct core *core)
 {

@@ -4,7 +4,6 @@
 
 #include <stdlib.h>
 
-#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/cert/recovery_expiry.h"

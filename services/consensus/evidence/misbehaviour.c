@@ -1,7 +1,6 @@
 #include "services/consensus/evidence/misbehaviour.h"
 
 #include "common/platform/os/clock.h"
-#include "common/platform/os/log.h"
 
 /* Evidence is judged by the set of the node's present epoch. */
 static const struct validator_set *set_of(const struct misbehaviour *misbehaviour)

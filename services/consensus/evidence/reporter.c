@@ -3,7 +3,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/service/sibling.h"
 

@@ -1,6 +1,5 @@
 #include "services/consensus/peers/ignored.h"
 
-#include "common/platform/os/clock.h"
 #include "common/platform/os/file.h"
 #include "common/platform/os/log.h"
 #include "common/pure/event/approval.h"

@@ -2,7 +2,6 @@
  * and shown for each of the last blocks. */
 #include "services/consensus/status/status.h"
 
-#include "common/platform/os/clock.h"
 #include "services/consensus/query/query.h"
 
 /* A validator may sign any rank it likes, so only ranks near ours count. */

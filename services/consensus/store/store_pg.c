@@ -8,7 +8,6 @@
 #include "common/platform/os/clock.h"
 #include "common/platform/os/loop.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/must.h"
 
 #define FENCE LEDGER_FENCE
 #define SCHEMA_MIN 17u

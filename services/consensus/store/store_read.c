@@ -2,7 +2,6 @@
 #include "services/consensus/store/store_state.h"
 
 #include "common/platform/os/clock.h"
-#include "common/pure/base/must.h"
 
 const struct anchor *store_floor(const struct store *store)
 {

@@ -9,7 +9,6 @@
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
 #include "services/gateway/native/failure.h"
-#include "common/platform/os/log.h"
 
 const struct shape shape_written = OBJECT_OF(
     "Written", MUST_HAVE("revision", shape_number,

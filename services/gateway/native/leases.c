@@ -3,7 +3,6 @@
 
 #include "common/pure/base/must.h"
 #include "services/gateway/native/grant.h"
-#include "services/gateway/native/operations.h"
 
 #define TAG "Leases"
 /* Each queue is a read of its own. */

@@ -6,7 +6,6 @@
 #include "common/platform/governance/change.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/clock.h"
-#include "common/platform/os/mem.h"
 #include "common/platform/service/admin_ask.h"
 #include "common/platform/service/cluster_files.h"
 #include "common/platform/service/observation_json.h"

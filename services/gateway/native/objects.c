@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "common/platform/os/log.h"
-#include "common/platform/os/mem.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/object/object_fact.h"
 #include "services/gateway/native/grant.h"

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "services/gateway/native/job.h"
-#include "services/gateway/native/operations.h"
 #include "services/gateway/native/shapes.h"
 
 #define TAG "Approvals"

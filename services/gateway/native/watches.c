@@ -1,6 +1,5 @@
 /* Watches: streams of changes or records, with one JSON object on each line. */
 #include "common/platform/os/clock.h"
-#include "common/platform/os/log.h"
 #include "common/pure/base/limits.h"
 #include "common/pure/event/event.h"
 #include "services/gateway/native/failure.h"

@@ -8,7 +8,6 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-#include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "services/gateway/server/exchange_life.h"
 #include "services/gateway/server/handshakes.h"

@@ -5,7 +5,6 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "common/platform/os/file.h"
 #include "common/platform/os/listener.h"
 #include "common/platform/os/log.h"
 #include "services/gateway/server/connections.h"

@@ -9,7 +9,6 @@
 #include "common/pure/schema/value.h"
 #include "common/pure/step/step.h"
 #include "services/libapm2/base/io.h"
-#include "services/libapm2/base/timing.h"
 #include "services/libapm2/watch/channel.h"
 
 #define READ_MS 4000u

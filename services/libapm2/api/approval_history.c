@@ -6,7 +6,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "services/libapm2/base/io.h"
-#include "services/libapm2/base/timing.h"
 #include "services/libapm2/confirm/object_copy.h"
 #include "services/libapm2/watch/channel.h"
 

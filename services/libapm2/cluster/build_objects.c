@@ -5,10 +5,8 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_input.h"
-#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/base/utf8.h"
 #include "common/pure/object/object_edit.h"

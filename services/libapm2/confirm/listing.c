@@ -5,7 +5,6 @@
 #include "common/platform/json/row_json.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/must.h"
 #include "common/pure/base/utf8.h"
 #include "services/libapm2/confirm/quorum_read.h"
 #include "services/libapm2/confirm/object_pages.h"

@@ -5,8 +5,6 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
-#include "common/pure/base/must.h"
 #include "common/pure/event/lease_id.h"
 #include "services/libapm2/engine/merge.h"
 #include "services/libapm2/base/failure.h"

@@ -3,8 +3,6 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 
-#include "common/platform/os/mem.h"
-#include "common/pure/base/must.h"
 #include "services/libapm2/base/failure.h"
 
 bool session_enter(struct apm2_session *session, struct apm2_error_detail *ret_detail)

@@ -1,7 +1,6 @@
 #include "services/libapm2/lease/place_tally.h"
 
 #include "common/pure/base/ids.h"
-#include "services/libapm2/base/timing.h"
 
 static bool agree(const struct place_report *a, const struct place_report *b)
 {

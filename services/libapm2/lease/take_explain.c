@@ -1,7 +1,6 @@
 /* Says why a take has no lease. */
 #include <string.h>
 
-#include "services/libapm2/engine/session.h"
 #include "services/libapm2/lease/take.h"
 
 /* If a session lease with a shorter ttl ends during a take, the ttl is the likely cause. */

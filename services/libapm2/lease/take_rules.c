@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "common/pure/base/ids.h"
 #include "services/libapm2/lease/lease_term.h"
 #include "services/libapm2/base/timing.h"
 

@@ -3,7 +3,6 @@
 #include <sodium.h>
 
 #include "common/platform/json/json_field.h"
-#include "common/platform/os/log.h"
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
 #include "services/libapm2/base/failure.h"

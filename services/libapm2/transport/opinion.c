@@ -3,7 +3,6 @@
 #include <stdio.h>
 
 #include "common/pure/base/hash.h"
-#include "services/libapm2/cluster/cluster.h"
 #include "services/libapm2/transport/client.h"
 
 struct opinion opinion_of_outcome(const struct apm2_reply *reply)

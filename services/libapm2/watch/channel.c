@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "common/pure/base/must.h"
 #include "services/libapm2/watch/stream.h"
 #include "services/libapm2/watch/watch_shared.h"
 

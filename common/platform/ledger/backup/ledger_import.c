@@ -10,7 +10,6 @@
 #include "common/platform/ledger/verify/verify_epoch.h"
 #include "common/platform/ledger/verify/verify_floor.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/cert/epoch_proof.h"
 #include "common/pure/ledger/ledger.h"
 #include "common/platform/ledger/backup/ledger_observations.h"

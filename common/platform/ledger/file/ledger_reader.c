@@ -9,7 +9,6 @@
 #include "common/platform/ledger/file/ledger_frame.h"
 #include "common/platform/os/buf.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/cert/cert.h"
 
 #define READ_BYTES (1u * MIB)

@@ -16,7 +16,6 @@
 #include "common/platform/os/file.h"
 #include "common/platform/os/mem.h"
 #include "common/platform/os/new_file.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 
 #define WRITE_BYTES (1u * MIB)

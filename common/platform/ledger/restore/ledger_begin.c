@@ -2,7 +2,6 @@
 
 #include "common/platform/ledger/prune/ledger_reserve.h"
 #include "common/platform/ledger/restore/ledger_restore.h"
-#include "common/pure/base/hash.h"
 
 static bool is_same_place(const struct anchor *anchor, const struct state_manifest *manifest)
 {

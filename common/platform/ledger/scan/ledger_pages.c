@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "common/platform/db/db.h"
 #include "common/platform/db/db_schema.h"
 #include "common/platform/os/mem.h"
 

@@ -5,7 +5,6 @@
 
 #include "common/platform/ledger/file/archive_scan.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 
 struct audit {
     const struct verify_archive *plan;

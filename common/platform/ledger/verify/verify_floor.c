@@ -6,7 +6,6 @@
 #include "common/platform/ledger/query/ledger_state.h"
 #include "common/platform/ledger/query/ledger_view.h"
 #include "common/platform/os/mem.h"
-#include "common/pure/base/hash.h"
 #include "common/pure/state/state_certificate.h"
 
 static enum apm_err found(struct verify_finding *finding, const char *table, uint64_t height,

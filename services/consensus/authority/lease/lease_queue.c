@@ -1,6 +1,5 @@
 #include "services/consensus/authority/lease/lease_queue.h"
 
-#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/lease_id.h"
 #include "services/consensus/authority/lookup/lease.h"

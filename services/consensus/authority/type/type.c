@@ -1,7 +1,6 @@
 #include "services/consensus/authority/type/type.h"
 
 #include "common/pure/base/must.h"
-#include "common/pure/object/object_edit.h"
 
 #define POOL_STEP_BYTES ((size_t)1 * MIB)
 #define POOL_BYTES_MIN ((size_t)16 * MIB)

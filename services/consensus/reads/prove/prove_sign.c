@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
-#include "services/consensus/query/query.h"
 
 struct signing {
     struct reads *reads;

@@ -8,7 +8,6 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/limits.h"
 #include "services/gateway/server/exchange.h"
-#include "services/libapm2/apm2_command.h"
 
 /* In one call, so many changes outside the range are passed over. */
 #define SKIPPED_MAX 4096u
