@@ -10,10 +10,8 @@
 #include <stdint.h>
 
 /* Each version after the first is named for what it brings. */
-#define RULES_PROMPT_CLEANUP                                                                       \
-    2u                  /* new leases free those that are over (authority/lookup/lease.c)          \
-                         */
-#define RULES_QUEUES 3u /* waiters get a lease in order (authority/apply/lease_wait.h) */
+#define RULES_PROMPT_CLEANUP 2u /* new leases free ended ones (authority/apply/lease_end.c) */
+#define RULES_QUEUES 3u         /* waiters get a lease in order (authority/apply/lease_wait.h) */
 
 /* From these rules on a recovery expires, may seat new keys, and raises all tokens (EPOCH 7). */
 #define RULES_RECOVERY 3u

@@ -2,7 +2,7 @@
  * typed - what an object of a registered type has besides its value: its state, lapse and votes.
  *
  * Pure; private to the authority. The entries are a column beside the objects, valid where
- * `is_typed` is set. Change the object first (object.h), which notes the old entry in the undo log.
+ * `is_typed` is set. Change the object first (object_change.h), which notes it in the undo log.
  * Then change the entry, and end with typed_commit.
  */
 #ifndef APM2_AUTHORITY_TYPED_H
