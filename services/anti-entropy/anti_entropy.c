@@ -94,6 +94,7 @@ static void anti_entropy_stop(void *state)
         channel_destroy(&entropy->channel);
     relayed_release(&entropy->relayed);
     feed_store_destroy(&entropy->store);
+    local_api_release(&entropy->api);
     bus_destroy(&entropy->peers.bus);
     zap_destroy(&entropy->peers.zap);
     observation_writer_release(&entropy->writer);

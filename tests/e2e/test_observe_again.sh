@@ -49,6 +49,18 @@ must apm2 --node n1 observe put --kind Note 1
 lock_records 'ACCESS EXCLUSIVE'
 across_restart is_blocked governance list
 
+# ---- a clean stop frees the read that waits, which only tests/sanitized can see ----
+
+lock_records 'ACCESS EXCLUSIVE'
+apm2 --node n1 --timeout 30s observe list --kind Note >"$WORK/out" 2>&1 &
+command=$!
+wait_until 30 "the list has reached the database" is_blocked
+must apm2 --node n1 service stop anti-entropy
+end_sessions "wait_event_type = 'Lock'"
+end_sessions "wait_event = 'PgSleep'"
+must apm2 --node n1 service start anti-entropy
+wait "$command" || fail "observe list: $(<"$WORK/out")"
+
 # ---- not written: an equal, earlier record is not taken for it ----
 
 lock_records EXCLUSIVE

@@ -13,6 +13,7 @@
 
 /* A page under construction for one reader. */
 struct page {
+    struct list_link link;
     struct local_api *api;
     struct asker asker;
     uint64_t limit;
@@ -44,7 +45,14 @@ static void page_destroy(struct page *page)
 {
     for (uint32_t i = 0; i < page->n; i++)
         free((void *)(uintptr_t)page->items[i].data);
+    list_remove(&page->link);
     free(page);
+}
+
+void local_api_release(struct local_api *api)
+{
+    while (api->pages.first != NULL)
+        page_destroy(OWNER_OF(list_take(&api->pages), struct page, link));
 }
 
 static void on_record(void *context, const struct store_record *row)
@@ -103,6 +111,7 @@ static struct page *page_new(struct local_api *api, const struct asker *asker)
     page->api = api;
     page->asker = *asker;
     page->arrived = feed_store_arrived(api->store);
+    list_append(&api->pages, &page->link);
     return page;
 }
 

@@ -5,6 +5,7 @@
 #ifndef APM2_ANTI_ENTROPY_LOCAL_API_H
 #define APM2_ANTI_ENTROPY_LOCAL_API_H
 
+#include "common/pure/base/list.h"
 #include "services/anti-entropy/clients/relayed.h"
 
 struct local_api {
@@ -14,8 +15,12 @@ struct local_api {
     struct feed_store *store;
     struct observation_writer *writer;
     struct relayed *relayed;
+
+    struct list pages; /* that wait for the store */
 };
 
 void local_api_take(struct local_api *api, struct span from, struct span frame);
+/* After the store is destroyed, which leaves its reads unanswered. */
+void local_api_release(struct local_api *api);
 
 #endif
