@@ -55,6 +55,11 @@ answers 200 true "$plain" kv/put '{"key": "YQ==", "value": "Yg=="}'
 reads "$secure" --etcd-cacert ca.crt "${client[@]}"
 reads "$secure" --etcd-cacert <(cat ca.crt) --etcd-cert both.pem
 SSL_CERT_FILE=ca.crt reads "$secure" "${client[@]}"
+SSL_CERT_FILE=ca.crt SSL_CERT_DIR='' reads "$secure" "${client[@]}"
+mkdir trusted && cp ca.crt trusted && must openssl rehash trusted
+SSL_CERT_FILE=/dev/null SSL_CERT_DIR=trusted reads "$secure" "${client[@]}"
+SSLKEYLOGFILE=keys.log reads "$secure" --etcd-cacert ca.crt "${client[@]}"
+[[ ! -s keys.log ]] || fail "the import has written the keys of its connection to a file"
 fails 69 certificate "$secure" "${client[@]}"
 fails 69 certificate "$secure" --etcd-cacert stranger.crt "${client[@]}"
 SSL_CERT_FILE=ca.crt fails 69 certificate "$secure" --etcd-cacert stranger.crt "${client[@]}"

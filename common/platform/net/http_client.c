@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/platform/os/clock.h"
@@ -109,6 +110,15 @@ static CURLcode trust_only(const struct library *curl, CURL *handle, const char 
     return set_pem(curl, handle, CURLOPT_CAINFO_BLOB, authority);
 }
 
+/* OpenSSL passes over a file that is missing or empty, while libcurl would fail. */
+static bool has_content(const char *path)
+{
+    struct stat file;
+
+    return access(path, R_OK) == 0 && stat(path, &file) == 0 &&
+           (file.st_size > 0 || S_ISFIFO(file.st_mode));
+}
+
 /* The server is verified as OpenSSL does by default: up to a root, and with its two variables. Any
  * bytes count as an answer, so that the caller can tell a foreign server from a silent one. */
 static void set_peer(const struct library *curl, CURL *handle, const struct http_peer *peer)
@@ -116,9 +126,9 @@ static void set_peer(const struct library *curl, CURL *handle, const struct http
     const char *file = getenv("SSL_CERT_FILE"), *folder = getenv("SSL_CERT_DIR");
 
     if (file != NULL)
-        (void)curl->easy_setopt(handle, CURLOPT_CAINFO, access(file, R_OK) == 0 ? file : NULL);
+        (void)curl->easy_setopt(handle, CURLOPT_CAINFO, has_content(file) ? file : NULL);
     if (folder != NULL)
-        (void)curl->easy_setopt(handle, CURLOPT_CAPATH, folder);
+        (void)curl->easy_setopt(handle, CURLOPT_CAPATH, folder[0] != 0 ? folder : NULL);
     (void)curl->easy_setopt(handle, CURLOPT_SSL_OPTIONS, (long)CURLSSLOPT_NO_PARTIALCHAIN);
     (void)curl->easy_setopt(handle, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     (void)curl->easy_setopt(handle, CURLOPT_HTTP09_ALLOWED, 1L);

@@ -19,7 +19,7 @@
 struct http_peer {
     const char *certificate, *key; /* the client's chain and its key, as PEM text; NULL: none */
     const char *authorization;     /* the whole value of that header; may be NULL */
-    uint32_t connect_s;            /* a refused connection is tried again for so long */
+    uint32_t connect_s;            /* for all attempts to connect, with the TLS handshake */
     uint32_t silence_s;            /* a request fails if nothing arrives for so long */
     void *handle;
 };

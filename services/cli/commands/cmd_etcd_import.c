@@ -357,6 +357,8 @@ int cmd_etcd_import(const struct invocation *invocation)
     bool is_dry = has_option(invocation, OPTION_dry_run);
     struct command_error error = {0};
 
+    /* libcurl would write the keys of the connection that carries etcd's password to that file. */
+    (void)unsetenv("SSLKEYLOGFILE");
     if (invocation->n_args > 2 && !has_option(invocation, OPTION_approve_with))
         return say_usage(invocation, "give one caller and one URL; T0 keys follow --approve-with");
     if (parse_ms(invocation, OPTION_ttl, &import.copy.margin_ms, &error) == APM_OK &&
