@@ -57,7 +57,7 @@ static void redirect(struct exchange *exchange)
 }
 
 /* A browser shows this when its user has cancelled the question for a password. */
-static void refuse(struct exchange *exchange, const struct refusal *refusal)
+static void refuse(struct exchange *exchange, const struct exchange_refusal *refusal)
 {
     struct buf text;
 

@@ -36,7 +36,7 @@ static void fail(struct exchange *exchange, enum etcd_error_kind kind, const cha
     etcd_request_release(&request);
 }
 
-static void refuse(struct exchange *exchange, const struct refusal *refusal)
+static void refuse(struct exchange *exchange, const struct exchange_refusal *refusal)
 {
     static const enum etcd_error_kind kinds[] = {
         [REFUSAL_MALFORMED] = ETCD_MALFORMED,

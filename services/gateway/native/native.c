@@ -176,7 +176,7 @@ static bool reject_payload(struct exchange *exchange)
     return why != NULL;
 }
 
-static void refuse(struct exchange *exchange, const struct refusal *refusal)
+static void refuse(struct exchange *exchange, const struct exchange_refusal *refusal)
 {
     if (refusal->kind == REFUSAL_MALFORMED && reject_payload(exchange))
         return;

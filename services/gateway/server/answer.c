@@ -120,7 +120,8 @@ static void make_utf8(struct buf *text)
     }
 }
 
-void exchange_refuse(struct exchange *exchange, enum refusal_kind kind, const char *format, ...)
+void exchange_refuse(struct exchange *exchange, enum exchange_refusal_kind kind, const char *format,
+                     ...)
 {
 #define REFUSAL_ROW(NAME, label, status, err) {LABEL_##label, status, APM_ERR_##err},
     static const struct {
@@ -139,8 +140,8 @@ void exchange_refuse(struct exchange *exchange, enum refusal_kind kind, const ch
     (void)buf_vprintf(&message, format, arguments);
     va_end(arguments);
     make_utf8(&message);
-    const struct refusal refusal = {kind, rows[kind].status, apm_err_name(rows[kind].err),
-                                    buf_str(&message)};
+    const struct exchange_refusal refusal = {kind, rows[kind].status, apm_err_name(rows[kind].err),
+                                             buf_str(&message)};
     metric_add(exchange->server->env->metrics, METRIC_gateway_refused_total, rows[kind].label, 1);
     if (refusal.status == 401)
         exchange_add_header(exchange, "WWW-Authenticate", "Basic realm=\"apm2\"");

@@ -30,11 +30,11 @@ struct service_env;
     X(INTERRUPTED, interrupted, 503, UNDECIDED)   /* by a stop or a revocation, while under way */
 
 #define REFUSAL_ENUM(NAME, label, status, err) REFUSAL_##NAME,
-enum refusal_kind { REFUSALS(REFUSAL_ENUM) REFUSAL_END };
+enum exchange_refusal_kind { REFUSALS(REFUSAL_ENUM) REFUSAL_END };
 #undef REFUSAL_ENUM
 
-struct refusal {
-    enum refusal_kind kind;
+struct exchange_refusal {
+    enum exchange_refusal_kind kind;
     unsigned status;
     const char *error;   /* a name from schemas/errors.def */
     const char *message; /* the cause and the next step, in UTF-8 */
@@ -67,7 +67,7 @@ struct api {
     const char *const *realms;
     /* Answers at once with exchange_answer, in the API's own form; it may choose another status.
      * The server adds WWW-Authenticate, Allow and Retry-After. NULL: {"code", "message"}. */
-    void (*refuse)(struct exchange *exchange, const struct refusal *refusal);
+    void (*refuse)(struct exchange *exchange, const struct exchange_refusal *refusal);
 
     bool checks_key_rights; /* otherwise it gets no caller that has some */
 

@@ -108,8 +108,8 @@ void exchange_answer(struct exchange *exchange, unsigned status, json_t *body);
 void exchange_answer_bytes(struct exchange *exchange, unsigned status, const char *content_type,
                            struct span body);
 /* Through the API's `refuse`, as for the server's own refusals. */
-void exchange_refuse(struct exchange *exchange, enum refusal_kind kind, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+void exchange_refuse(struct exchange *exchange, enum exchange_refusal_kind kind, const char *format,
+                     ...) __attribute__((format(printf, 3, 4)));
 
 /* ---- streams ---- */
 
