@@ -11,7 +11,7 @@
 
 struct page_question;
 
-/* objects.c: the state as it is executed here, whether that is current or not. */
+/* objects.c and room.c: leases, capabilities, actors, and the room that is left for them. */
 enum apm_err query_account(const struct reads *reads, struct query_args *args,
                            struct buf *ret_body);
 enum apm_err query_leases(const struct reads *reads, struct query_args *args, struct buf *ret_body);
@@ -28,7 +28,7 @@ enum apm_err query_lease_scope(const struct reads *reads, struct query_args *arg
 /* NOT_FOUND: there is no such namespace, and the body says so. */
 enum apm_err objects_check_space(const struct reads *reads, const char *name, struct buf *ret_body);
 
-/* definitions.c, members.c, namespaces.c, parameters.c: likewise. */
+/* definitions.c, members.c, namespaces.c, parameters.c, and room.c for a key's member. */
 enum apm_err query_creator(const struct reads *reads, struct query_args *args,
                            struct buf *ret_body);
 enum apm_err query_members(const struct reads *reads, struct query_args *args,
