@@ -41,9 +41,9 @@ fails 64 'without a user' "https://user@$host:2379"
 fails 69 'nothing accepts connections there' "$plain"
 
 # An etcd that is only starting is waited for.
+etcd=$("$E2E_HERE/../../scripts/debian-tool" etcd) || fail "Debian's etcd cannot be had"
 import "$plain" >/dev/null 2>early &
 early=$!
-etcd=$("$E2E_HERE/../../scripts/debian-tool" etcd) || fail "Debian's etcd cannot be had"
 "$etcd" --data-dir etcd --initial-cluster "default=$peer" --listen-peer-urls "$peer" \
     --initial-advertise-peer-urls "$peer" --advertise-client-urls "$secure" \
     --listen-client-urls "$secure,https://$other:2379,$plain" --client-cert-auth \
