@@ -3,7 +3,7 @@ pure_sources = files(
   'base/err.c', 'base/hash.c', 'base/hlc.c', 'base/must.c', 'base/one_line.c', 'base/quantity.c', 'base/quote.c', 'base/slot_index.c',
   'base/edit_distance.c', 'base/expiry.c', 'base/fair_line.c', 'base/hash_many.c', 'base/merge_line.c', 'base/ring.c', 'base/ssh_key.c', 'base/text.c', 'base/treap.c', 'base/utf8.c',
   'wire/reader.c', 'wire/wire.c', 'wire/wire_decode.c', 'wire/wire_encode.c',
-  'wire/wire_print.c', 'wire/writer.c',
+  'wire/writer.c',
   'merkle/merkle.c',
   'ed25519/curve.c', 'ed25519/ed25519.c', 'ed25519/field.c', 'ed25519/field_invert.c',
   'etcd/etcd_name.c', 'etcd/etcd_term.c',

@@ -1,5 +1,7 @@
 #include "tests/fuzz/form.h"
 
+#include "tests/support/wire_print.h"
+
 #define PRINT_BYTES 2048u
 #define SCRATCH_BYTES (16u * KIB)
 #define DEPTH_MAX 4u

@@ -11,7 +11,7 @@ fuzz_targets = [
     'fuzz_key_file.c', 'fuzz_proof.c', 'fuzz_settings.c', 'fuzz_ssh.c', 'fuzz_text.c']],
 ]
 # Compiled once for all targets: form.c expands every message, and is the slowest file of the tree.
-fuzz_frame = static_library('fuzz_frame', 'fuzz.c', 'heap.c', 'form.c',
+fuzz_frame = static_library('fuzz_frame', 'fuzz.c', 'heap.c', 'form.c', '../support/wire_print.c',
   get_option('fuzz') ? 'engine.c' : 'replay.c',
   c_args: get_option('fuzz') ? ['-DAPM2_FUZZ_CLANG'] : unoptimised,
   include_directories: root_inc, dependencies: pure_dep)

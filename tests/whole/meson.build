@@ -41,7 +41,8 @@ whole = executable('whole', whole_sources, c_pch: precompiled,
     apm2_anti_entropy.extract_objects('channel/channel.c', 'worker/thread.c')],
   link_args: '-Wl,@' + whole_wraps.full_path(), link_depends: whole_wraps,
   link_with: [whole_sql, whole_gateway, sim_shared, oracle, obs_model],
-  include_directories: root_inc, dependencies: [node_dep, entropy_dep, apm2_client_dep, gateway_dep])
+  include_directories: root_inc,
+  dependencies: [node_dep, entropy_dep, apm2_client_dep, gateway_dep, wire_print_dep])
 executable('contract', 'database/contract.c', '../support/pg.c', link_with: whole_sql,
   c_args: [unoptimised, '-DPG_SCRIPT="@0@"'.format(meson.project_source_root() / 'tests/support/pg.sh')],
   include_directories: root_inc, dependencies: [platform_dep, check])

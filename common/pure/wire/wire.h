@@ -100,10 +100,6 @@ enum wire_verdict wire_decode_as(enum wire_id id, struct span bytes, void *ret_m
 /* The header within an encoded proposal. False: one of the two is malformed. */
 bool wire_header_of(struct span proposal, struct wire_header *ret_header);
 
-/* Prints {"id": ..., fields} for people (apm2 wire dump): at most `capacity`
- * bytes with the final 0; returns the length, cut with "..." if need be. */
-size_t wire_print(const struct wire_message *message, char *out, size_t capacity);
-
 /* A bounded msgpack reader with a sticky verdict, for payload maps. All bytes it
  * returns borrow from the input; after an error every read returns zero values. */
 struct reader {

@@ -1,5 +1,5 @@
 /*
- * wire_desc - the descriptor table that encoder, decoder and printer interpret.
+ * wire_desc - the descriptor table that the encoder and the decoder interpret.
  *
  * Private to common/pure/wire/wire*.c, reader.c and writer.c. One constant
  * row per field of schemas/messages.def; nothing here is owned or changes.

@@ -1,5 +1,5 @@
 #include "common/platform/os/mem.h"
-#include "common/pure/wire/wire.h"
+#include "tests/support/wire_print.h"
 #include "tests/whole/net/net.h"
 
 #define RECONNECT_US (200 * MS)

@@ -5,6 +5,7 @@
 #include "common/pure/base/hash.h"
 #include "tests/support/golden.h"
 #include "tests/support/unit.h"
+#include "tests/support/wire_print.h"
 #include "tests/support/wire_sample.h"
 
 #define MUTATIONS 100000u

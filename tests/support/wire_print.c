@@ -1,4 +1,4 @@
-#include "common/pure/wire/wire.h"
+#include "tests/support/wire_print.h"
 
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
