@@ -187,12 +187,14 @@ static void bring_down(struct table_node *node, uint64_t now_ms)
         child_stop(&node->children[CHILD_POSTGRES], now_ms);
 }
 
-void process_table_turn(struct process_table *table, uint64_t now_ms)
+void process_table_turn(struct process_table *table, uint64_t absent_ms, uint64_t now_ms)
 {
     for (uint32_t i = 0; i < table->n; i++) {
         struct table_node *node = &table->nodes[i];
-        for (uint32_t j = 0; j < CHILDREN_N; j++)
+        for (uint32_t j = 0; j < CHILDREN_N; j++) {
+            restart_policy_excuse(&node->children[j].policy, absent_ms, now_ms);
             child_turn(&node->children[j], now_ms);
+        }
         if (node->want != WANT_UP)
             bring_down(node, now_ms);
         if (node->want == WANT_RESTART && is_node_down(node))

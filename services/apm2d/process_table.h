@@ -64,7 +64,8 @@ WARN_UNUSED enum apm_err process_table_want_service(struct table_node *node,
                                                     uint64_t now_ms);
 
 /* Starts and stops what is due. */
-void process_table_turn(struct process_table *table, uint64_t now_ms);
+/* `absent_ms` says how much later than planned this turn comes (restart_policy_excuse). */
+void process_table_turn(struct process_table *table, uint64_t absent_ms, uint64_t now_ms);
 uint64_t process_table_deadline_ms(const struct process_table *table);
 /* Collects every child that has ended. */
 void process_table_reap(struct process_table *table, uint64_t now_ms);

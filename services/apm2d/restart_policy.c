@@ -1,5 +1,6 @@
 #include "services/apm2d/restart_policy.h"
 
+#include "common/pure/base/ids.h"
 #include "common/pure/base/must.h"
 
 /* SIGKILL works at once, unless the process hangs inside the kernel. */
@@ -123,6 +124,20 @@ void restart_policy_heard(struct restart_policy *policy, bool is_ready, uint64_t
     policy->heard_ms = now_ms;
     if (is_ready && policy->state == PROCESS_STARTING)
         policy->state = PROCESS_UP;
+}
+
+/* A time that was set after the absence must not move beyond what could be set now. */
+static void postpone(uint64_t *time_ms, uint64_t by_ms, uint64_t latest_ms)
+{
+    *time_ms = max_u64(*time_ms, min_u64(*time_ms + by_ms, latest_ms));
+}
+
+void restart_policy_excuse(struct restart_policy *policy, uint64_t absent_ms, uint64_t now_ms)
+{
+    const uint64_t grace_ms = policy->state == PROCESS_STOPPING ? policy->rules.grace_ms : 0;
+
+    postpone(&policy->heard_ms, absent_ms, now_ms);
+    postpone(&policy->kill_at_ms, absent_ms, now_ms + grace_ms);
 }
 
 /* Exit code 0 means that somebody asked the process to stop: an administrator restarts PostgreSQL,

@@ -97,6 +97,10 @@ void restart_policy_not_launched(struct restart_policy *policy, uint32_t random,
 /* It said that it is ready, or that it is alive. */
 void restart_policy_heard(struct restart_policy *policy, bool is_ready, uint64_t now_ms);
 
+/* The supervisor itself has not run for `absent_ms`, as on a frozen host. The process probably has
+ * not either, so that time counts neither as its silence nor against its grace. */
+void restart_policy_excuse(struct restart_policy *policy, uint64_t absent_ms, uint64_t now_ms);
+
 enum process_order restart_policy_ended(struct restart_policy *policy, struct process_end end,
                                         uint32_t random, uint64_t now_ms);
 

@@ -120,7 +120,7 @@ static void turn(void *arg, uint64_t now_ms)
     /* Signals coalesce, so look for ended children after every wake-up. */
     notify_read(&watcher->notify);
     process_table_reap(watcher->table, now_ms);
-    process_table_turn(watcher->table, now_ms);
+    process_table_turn(watcher->table, minus_u64(now_ms, watcher->next_tick_ms), now_ms);
     if (watcher->control.is_ending && process_table_is_down(watcher->table)) {
         loop_stop(watcher->loop);
     } else if (now_ms >= watcher->next_tick_ms) {
@@ -163,7 +163,8 @@ static enum apm_err serve(struct watcher *watcher, const char *dir, const char *
     if (err == APM_OK) {
         loop_add_hook(watcher->loop, (struct loop_hook){turn, deadline_ms, watcher});
         LOG_INFO("watching", F_STR("dir", dir), F_U64("nodes", process_table_n(watcher->table)));
-        turn(watcher, clock_mono_ms());
+        watcher->next_tick_ms = clock_mono_ms();
+        turn(watcher, watcher->next_tick_ms);
         loop_run(watcher->loop);
         LOG_INFO("ended");
         loop_remove_hook(watcher->loop, watcher);

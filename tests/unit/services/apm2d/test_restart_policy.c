@@ -330,6 +330,41 @@ START_TEST(only_what_resists_its_kill_is_overdue)
 }
 END_TEST
 
+START_TEST(the_supervisors_absence_is_no_silence)
+{
+    struct restart_policy policy;
+    begin(&policy);
+    restart_policy_heard(&policy, true, 1000);
+    restart_policy_excuse(&policy, 20000, 25000); /* absent from 5 s to 25 s */
+    ck_assert_int_eq(restart_policy_turn(&policy, 35999), PROCESS_LEAVE);
+    ck_assert_int_eq(restart_policy_turn(&policy, 36000), PROCESS_END);
+    restart_policy_excuse(&policy, 20000, 57000);
+    ck_assert(!restart_policy_is_overdue(&policy, 61000));
+    ck_assert(restart_policy_is_overdue(&policy, 61001));
+}
+END_TEST
+
+START_TEST(a_report_after_the_absence_gains_nothing_from_it)
+{
+    struct restart_policy policy;
+    begin(&policy);
+    restart_policy_heard(&policy, true, 25003); /* read just after the turn has begun */
+    restart_policy_excuse(&policy, 20000, 25000);
+    ck_assert_uint_eq(restart_policy_deadline_ms(&policy), 25003 + 15000);
+}
+END_TEST
+
+START_TEST(the_supervisors_absence_uses_up_no_grace)
+{
+    struct restart_policy policy;
+    begin(&policy);
+    ck_assert_int_eq(restart_policy_stop(&policy, 100), PROCESS_ASK);
+    restart_policy_excuse(&policy, 20000, 20400);
+    ck_assert_int_eq(restart_policy_turn(&policy, 21099), PROCESS_LEAVE);
+    ck_assert_int_eq(restart_policy_turn(&policy, 21100), PROCESS_KILL);
+}
+END_TEST
+
 UNIT_MAIN("restart_policy", NULL, NULL, {
     tcase_add_loop_test(tc, decisions, 0, N_ELEMENTS(scripts));
     tcase_add_test(tc, what_keeps_ending_is_tried_for_ever);
@@ -340,4 +375,7 @@ UNIT_MAIN("restart_policy", NULL, NULL, {
     tcase_add_test(tc, the_pause_has_up_to_a_fifth_of_jitter);
     tcase_add_test(tc, what_cannot_be_launched_counts_as_a_crash);
     tcase_add_test(tc, only_what_resists_its_kill_is_overdue);
+    tcase_add_test(tc, the_supervisors_absence_is_no_silence);
+    tcase_add_test(tc, a_report_after_the_absence_gains_nothing_from_it);
+    tcase_add_test(tc, the_supervisors_absence_uses_up_no_grace);
 })
