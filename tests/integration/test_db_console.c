@@ -3,6 +3,9 @@
  */
 #include <check.h>
 #include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/platform/db/migrate.h"
 #include "tests/support/pg.h"
@@ -54,6 +57,49 @@ START_TEST(only_the_patient_wait_for_long_work)
 }
 END_TEST
 
+/* Puts a socket on which nothing arrives in the place of this process's connection to the server.
+ * Returns the true connection. */
+static int silence_connection(void)
+{
+    struct stat file;
+    int fd = 64, pair[2];
+
+    while (fd > STDERR_FILENO && (fstat(fd, &file) != 0 || !S_ISSOCK(file.st_mode)))
+        fd--;
+    ck_assert_int_gt(fd, STDERR_FILENO);
+    const int connection = dup(fd);
+    ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, pair), 0);
+    ck_assert_int_eq(dup2(pair[0], fd), fd);
+    return connection;
+}
+
+/* The server has lost the session, or it keeps the session and waits for a statement. */
+START_TEST(the_patient_give_up_a_silent_connection_and_its_locks)
+{
+    const struct db_console_setup setup = {
+        .conninfo = conninfo, .program = "merger", .timeout_ms = 200, .is_patient = true};
+    struct db_console *console = NULL, *next = NULL;
+    struct error_detail why;
+    ck_assert_int_eq(db_console_open(&setup, &console, &why), APM_OK);
+    ck_assert_int_eq(db_console_do(console, "SELECT pg_advisory_lock(1)", &why), APM_OK);
+    const int connection = silence_connection();
+    if (_i == 0)
+        ck_assert_int_eq(close(connection), 0);
+
+    ck_assert_int_eq(db_console_do(console, "SELECT 1", &why), APM_ERR_TIMED_OUT);
+    ck_assert_msg(strstr(why.text, "has gone silent") != NULL, "%s", why.text);
+    ck_assert_int_eq(db_console_open(&(struct db_console_setup){.conninfo = conninfo,
+                                                                .program = "next",
+                                                                .timeout_ms = 10000},
+                                     &next, &why),
+                     APM_OK);
+    ck_assert_msg(db_console_do(next, "SELECT pg_advisory_lock(1)", &why) == APM_OK, "%s",
+                  why.text);
+    db_console_close(&next);
+    db_console_close(&console);
+}
+END_TEST
+
 /* In an open transaction, and in one that has failed. */
 START_TEST(a_reset_session_holds_no_lock_and_commits_durably)
 {
@@ -86,6 +132,7 @@ int main(void)
     tcase_add_checked_fixture(tc, fresh, NULL);
     tcase_add_loop_test(tc, who_holds_the_lock_is_named, 0, 2);
     tcase_add_loop_test(tc, only_the_patient_wait_for_long_work, 0, 2);
+    tcase_add_loop_test(tc, the_patient_give_up_a_silent_connection_and_its_locks, 0, 2);
     tcase_add_loop_test(tc, a_reset_session_holds_no_lock_and_commits_durably, 0, 2);
     suite_add_tcase(suite, tc);
     return pg_run_suite(&pg, suite);

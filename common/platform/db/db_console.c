@@ -168,35 +168,92 @@ void db_console_close(struct db_console **console)
 
 /* ---- who keeps us waiting ---- */
 
-/* Without rights to see more, the name of the program and of its user remain. */
-static const char holders_sql[] =
-    "SELECT string_agg(format('%s (%s, user %s%s)', pid, coalesce(nullif(application_name, ''),"
-    " 'no name'), usename, ', since ' || date_trunc('second', now() - xact_start)), ' and ')"
-    " FROM pg_stat_activity WHERE pid = ANY(pg_blocking_pids($1))";
+/* Who holds the locks for which session $1 waits, and whether it works on a statement. Without
+ * rights to see more, the name of a holder's program and of its user remain. The second value is
+ * NULL if the server has no such session: after a failover, the number may be another program's. */
+static const char waiting_sql[] =
+    "SELECT (SELECT string_agg(format('%s (%s, user %s%s)', pid,"
+    " coalesce(nullif(application_name, ''), 'no name'), usename,"
+    " ', since ' || date_trunc('second', now() - xact_start)), ' and ')"
+    " FROM pg_stat_activity WHERE pid = ANY(pg_blocking_pids($1))),"
+    " (SELECT state NOT LIKE 'idle%' AND wait_event_type IS DISTINCT FROM 'Client'"
+    " FROM pg_stat_activity WHERE pid = $1 AND pid <> pg_backend_pid()"
+    " AND usename = session_user AND application_name = current_setting('application_name'))";
+
+enum backend_state {
+    BACKEND_WORKING, /* or nothing is known about it */
+    BACKEND_BLOCKED,
+    BACKEND_IDLE, /* it waits for us, so the statement or its answer is still on the way, or lost */
+    BACKEND_GONE,
+};
 
 static bool may_go_on(const struct db_console *console)
 {
     return console->setup.is_patient && console->setup.deadline_ms == 0;
 }
 
-/* False: nobody, the server is at work. The statement is called off unless it may go on. */
-static bool find_holders(struct db_console *console, PGconn *other)
+/* `sql` gets the number of the console's session. */
+static PGresult *ask_about(const struct db_console *console, PGconn *other, const char *sql)
 {
     char pid[16];
     const char *const values[] = {pid};
+
     (void)snprintf(pid, sizeof(pid), "%d", PQbackendPID(console->conn));
-    PGresult *holders = PQexecParams(other, holders_sql, 1, NULL, values, NULL, NULL, 0);
-    bool is_held = PQresultStatus(holders) == PGRES_TUPLES_OK && !PQgetisnull(holders, 0, 0);
-    if (is_held)
+    return PQexecParams(other, sql, 1, NULL, values, NULL, NULL, 0);
+}
+
+static enum backend_state look_at_backend(struct db_console *console, PGconn *other)
+{
+    PGresult *found = ask_about(console, other, waiting_sql);
+    enum backend_state state = BACKEND_WORKING;
+
+    if (PQresultStatus(found) == PGRES_TUPLES_OK) {
+        state = PQgetisnull(found, 0, 1)            ? BACKEND_GONE
+                : !PQgetisnull(found, 0, 0)         ? BACKEND_BLOCKED
+                : PQgetvalue(found, 0, 1)[0] == 'f' ? BACKEND_IDLE
+                                                    : BACKEND_WORKING;
+    }
+    if (state == BACKEND_BLOCKED)
         (void)explain(&console->why, APM_ERR_TIMED_OUT,
                       "waited for a lock that session %s holds; to end it: "
                       "SELECT pg_terminate_backend(PID)",
-                      PQgetvalue(holders, 0, 0));
-    PQclear(holders);
-    if (is_held || !may_go_on(console))
-        PQclear(
-            PQexecParams(other, "SELECT pg_cancel_backend($1)", 1, NULL, values, NULL, NULL, 0));
-    return is_held;
+                      PQgetvalue(found, 0, 0));
+    PQclear(found);
+    return state;
+}
+
+/* A proxy can leave a connection open but silent, while new ones work. An idle session is ended,
+ * because it would keep its locks. */
+static bool is_lost(struct db_console *console, PGconn *other, enum backend_state state)
+{
+    if (may_go_on(console) && wait_for(PQsocket(console->conn), clock_mono_ms() + QUESTION_MS))
+        return false;
+    if (state == BACKEND_IDLE)
+        PQclear(ask_about(console, other, "SELECT pg_terminate_backend($1)"));
+    (void)explain(&console->why, APM_ERR_TIMED_OUT,
+                  "the connection has gone silent, and the server is not working on the "
+                  "statement; a failover or a proxy may have cut it");
+    return true;
+}
+
+/* The statement is called off unless it may go on. */
+static bool gives_up(struct db_console *console, PGconn *other)
+{
+    /* Another server of a list of hosts knows nothing about the session. */
+    const bool is_same_server = strcmp(PQhost(other), PQhost(console->conn)) == 0 &&
+                                strcmp(PQport(other), PQport(console->conn)) == 0;
+
+    (void)explain(&console->why, APM_ERR_TIMED_OUT,
+                  "the server was still working on it; give it longer with --timeout");
+    if (!is_same_server)
+        return !may_go_on(console);
+    const enum backend_state state = look_at_backend(console, other);
+    if (state == BACKEND_IDLE || state == BACKEND_GONE)
+        return is_lost(console, other, state);
+    if (state == BACKEND_WORKING && may_go_on(console))
+        return false;
+    PQclear(ask_about(console, other, "SELECT pg_cancel_backend($1)"));
+    return true;
 }
 
 /* True: give up. */
@@ -211,12 +268,9 @@ static bool is_too_late(struct db_console *console)
     if (connect_console(&question, &other, NULL) != APM_OK)
         return true;
     PQclear(PQexec(other, "SET statement_timeout = 2000"));
-    bool is_held = find_holders(console, other);
+    const bool is_late = gives_up(console, other);
     PQfinish(other);
-    if (!is_held)
-        (void)explain(&console->why, APM_ERR_TIMED_OUT,
-                      "the server was still working on it; give it longer with --timeout");
-    return is_held || !may_go_on(console);
+    return is_late;
 }
 
 /* ---- statements ---- */

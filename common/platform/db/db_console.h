@@ -3,8 +3,9 @@
  * never for ever.
  *
  * When time is up, a second connection asks for whom the first one waits, and the text of the
- * error names that session. Blocks: services use db.h. Results are libpq's, and the caller's
- * to clear.
+ * error names that session. If the server is not working on the statement at all, the connection
+ * counts as lost, however patient the caller is. Blocks: services use db.h. Results are libpq's,
+ * and the caller's to clear.
  */
 #ifndef APM2_DB_CONSOLE_H
 #define APM2_DB_CONSOLE_H

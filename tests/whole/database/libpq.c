@@ -71,6 +71,16 @@ int PQbackendPID(const PGconn *conn)
     return SERVER_PID;
 }
 
+char *PQhost(const PGconn *conn)
+{
+    return "database";
+}
+
+char *PQport(const PGconn *conn)
+{
+    return "5432";
+}
+
 int PQserverVersion(const PGconn *conn)
 {
     return 150000;

@@ -267,7 +267,7 @@ static bool run_on_session(struct backend *backend, const char *text, struct pg_
         *owner = *owner != NULL ? *owner : backend;
         sql_emit(&call, TUPLE(log_text(*owner == backend ? "t" : "f")));
     } else if (strstr(text, "pg_blocking_pids(") != NULL) {
-        sql_emit(&call, TUPLE(NULL_CELL));
+        sql_emit(&call, TUPLE(NULL_CELL, log_text("t")));
     } else if (begins(text, "SET LOCAL synchronous_commit = on")) {
         backend->must_sync = true;
     } else if (begins(text, "DISCARD ALL")) {
