@@ -168,9 +168,9 @@ void db_console_close(struct db_console **console)
 
 /* ---- who keeps us waiting ---- */
 
-/* Who holds the locks for which session $1 waits, and whether it works on a statement. Without
- * rights to see more, the name of a holder's program and of its user remain. The second value is
- * NULL if the server has no such session: after a failover, the number may be another program's. */
+/* The first value names the sessions for whose locks session $1 waits. Without rights to see more,
+ * the names of their programs and users remain. The second says whether it works on a statement,
+ * and is NULL if the server has no such session: after a failover, the number may be another's. */
 static const char waiting_sql[] =
     "SELECT (SELECT string_agg(format('%s (%s, user %s%s)', pid,"
     " coalesce(nullif(application_name, ''), 'no name'), usename,"
