@@ -40,8 +40,6 @@ static const struct event_info infos[EVENT_NONE] = {
 #define NAME_SIZE(number, name, family, verb) [number] = sizeof(#name) - 1,
 static const uint8_t name_sizes[EVENT_NONE] = {EVENTS(NAME_SIZE)};
 
-_Static_assert(EVENT_NONE < 64, "a capability's rights are one bit per type in a u64");
-
 uint64_t event_rules(enum event_type type)
 {
 #define OF_RULES_3(number, name, family, verb) [number] = 3,

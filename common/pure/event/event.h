@@ -31,6 +31,28 @@ enum event_type { EVENTS(EVENT_ENUM) EVENT_NONE = 0 EVENTS(EVENT_COUNT) };
 #undef EVENT_COUNT
 #undef EVENT_ENUM
 
+/* Holds any of the types, and EVENT_NONE. All zero, it is empty. */
+struct event_set {
+    uint64_t words[2];
+};
+
+_Static_assert(EVENT_NONE < 128, "a set has a bit for each type");
+
+static inline bool event_set_has(const struct event_set *types, enum event_type type)
+{
+    return (types->words[type / 64] >> type % 64 & 1) != 0;
+}
+
+static inline void event_set_add(struct event_set *types, enum event_type type)
+{
+    types->words[type / 64] |= UINT64_C(1) << type % 64;
+}
+
+static inline uint32_t event_set_count(const struct event_set *types)
+{
+    return count_bits(types->words[0]) + count_bits(types->words[1]);
+}
+
 enum event_status {
     EVENT_IMPLEMENTED,
     EVENT_DERIVED, /* made by execution, refused at submit */

@@ -97,23 +97,23 @@ bool rights_cover(const struct rights *whole, const struct rights *part)
     return true;
 }
 
-static uint64_t types_of(const struct right *right)
+static void add_types(struct event_set *types, const struct right *right)
 {
 #define HALF(name) {(const uint8_t *)#name, sizeof(#name) - 1}
 #define RIGHT_OF(number, name, family, verb) [number] = {HALF(family), HALF(verb)},
     static const struct right names[EVENT_NONE] = {EVENTS(RIGHT_OF)};
 #undef RIGHT_OF
 #undef HALF
-    uint64_t bits = 0;
 
-    if (right_is_star(right->family) && right_is_star(right->verb))
-        return UINT64_MAX;
+    if (right_is_star(right->family) && right_is_star(right->verb)) {
+        *types = RIGHTS_ALL.types;
+        return;
+    }
     for (unsigned int i = 0; i < EVENT_NONE; i++) {
         const enum event_type type = event_right((enum event_type)i);
         if (covers(right, &names[type]) && event_info(type)->status != EVENT_DERIVED)
-            bits |= UINT64_C(1) << i;
+            event_set_add(types, (enum event_type)i);
     }
-    return bits;
 }
 
 static int compare(struct span a, struct span b)
@@ -164,7 +164,7 @@ bool rights_add(struct rights *rights, struct span family, struct span verb)
     memcpy(name + family.size + 1, verb.data, verb.size);
     if (!insert(rights, span_of(name, family.size + 1 + verb.size)))
         return false;
-    rights->types |= types_of(&right);
+    add_types(&rights->types, &right);
     return true;
 }
 
@@ -223,7 +223,7 @@ bool rights_parse(const struct event_list *texts, struct rights *ret_rights)
     if (!join(texts, &rights))
         return false;
     for (size_t cursor = 0; rights_next(rights_text(&rights), &cursor, &right);)
-        rights.types |= types_of(&right);
+        add_types(&rights.types, &right);
     *ret_rights = rights;
     return true;
 }

@@ -12,7 +12,7 @@
 #define RIGHTS_BYTES_MAX 512u
 
 struct rights {
-    uint64_t types; /* the event types of this version that they allow, a bit each by number */
+    struct event_set types; /* the event types of this version that they allow */
     uint32_t size;
     char text[RIGHTS_BYTES_MAX]; /* "capability/grant lease/issue": sorted, each once */
 };
@@ -30,7 +30,7 @@ static inline bool right_is_star(struct span half)
 /* Reads the right at *cursor in a text of rights, and moves on. False after the last one. */
 bool rights_next(struct span text, size_t *cursor, struct right *ret_right);
 
-#define RIGHTS_ALL ((struct rights){UINT64_MAX, 3, "*/*"})
+#define RIGHTS_ALL ((struct rights){{{UINT64_MAX, UINT64_MAX}}, 3, "*/*"})
 
 /* Does `whole` have every right of `part`, or a star in its place? */
 bool rights_cover(const struct rights *whole, const struct rights *part);
@@ -40,7 +40,7 @@ bool rights_text_covers(struct span whole, struct span name);
 
 static inline bool rights_allow(const struct rights *rights, enum event_type type)
 {
-    return (rights->types >> type & 1) != 0;
+    return event_set_has(&rights->types, type);
 }
 
 static inline struct span rights_text(const struct rights *rights)

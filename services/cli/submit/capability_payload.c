@@ -33,7 +33,7 @@ static void warn_of_unknown(const char *name)
     if (strcmp(name, "observe/put") == 0 || strcmp(name, "observe/remove") == 0 ||
         strcmp(name, "observe/*") == 0)
         return; /* observations are no events */
-    if (rights_parse(&list, &rights) && rights.types == 0)
+    if (rights_parse(&list, &rights) && event_set_count(&rights.types) == 0)
         (void)fprintf(stderr, "apm2: note: no built-in event type needs the right %s%s\n", name,
                       suggest_right(name).text);
 }

@@ -204,7 +204,7 @@ uint32_t subscription_n_keys(const struct subscription *subscription)
 {
     const struct subscription_plan *plan = &subscription->plan;
 
-    return plan->name[0] != 0 ? 1 : (uint32_t)__builtin_popcountll(plan->types);
+    return plan->name[0] != 0 ? 1 : event_set_count(&plan->types);
 }
 
 void subscription_add_keys(const struct subscription *subscription, struct stream_filter *filter)
@@ -217,7 +217,7 @@ void subscription_add_keys(const struct subscription *subscription, struct strea
     else if (name.size > 0)
         stream_filter_add(filter, stream_key_of_resource(name));
     for (enum event_type type = 0; name.size == 0 && type <= EVENT_NONE; type++)
-        if ((plan->types >> type & 1) != 0)
+        if (event_set_has(&plan->types, type))
             stream_filter_add(filter, stream_key_of_type(type));
 }
 
@@ -241,8 +241,10 @@ uint64_t subscription_step_key(struct span name)
 
 static bool has_type(const struct subscription_plan *plan, const struct stream_item *item)
 {
-    if (plan->types == 0 || item->topic.type != EVENT_NONE)
-        return plan->types == 0 || (plan->types >> item->topic.type & 1) != 0;
+    if (event_set_count(&plan->types) == 0)
+        return true;
+    if (item->topic.type != EVENT_NONE)
+        return event_set_has(&plan->types, item->topic.type);
     const uint64_t key = plan->n_steps > 0 ? subscription_step_key(item->type_name) : 0;
     for (uint32_t i = 0; i < plan->n_steps; i++)
         if (plan->steps[i] == key)

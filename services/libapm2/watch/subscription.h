@@ -22,8 +22,6 @@
 
 #define SUBSCRIPTION_STEPS_MAX 64u
 
-_Static_assert(EVENT_NONE < 64, "a set of event types is one bit each");
-
 /* What a plan's `from` holds. */
 enum subscription_start {
     START_AT_RECORD, /* `next` is a record's number, in whichever era */
@@ -37,9 +35,8 @@ struct subscription_plan {
     enum stream_kind kind;
     char name[OBJECT_NAME_MAX + 1]; /* empty: any resource or object, or none */
     bool is_prefix;
-    uint64_t types; /* a bit for each; 0: any */
-    /* With the bit of EVENT_NONE: the wanted steps of registered types, by subscription_step_key.
-     */
+    struct event_set types; /* empty: any */
+    /* With EVENT_NONE in the set: the wanted steps of types, by subscription_step_key. */
     uint64_t steps[SUBSCRIPTION_STEPS_MAX];
     uint32_t n_steps;
 

@@ -64,7 +64,7 @@ static bool read_types(const char *list, struct subscription_plan *plan,
         }
         if (type == EVENT_NONE && !add_step(span_of(at, size), plan))
             return refuse(ret_detail, "a watch can name at most 64 steps of types");
-        plan->types |= UINT64_C(1) << type;
+        event_set_add(&plan->types, type);
         at += size;
     }
     return true;

@@ -84,7 +84,8 @@ bool capability_covers(const struct authority *authority, uint32_t slot,
     const struct capability *capability = &authority->capabilities[slot];
 
     return capability_may_cover(authority, slot, need) &&
-           (need->right.size == 0 || capability->types == UINT64_MAX || /* both halves are stars */
+           (need->right.size == 0 ||
+            capability_allows_type(capability, EVENT_NONE) || /* only with two stars */
             rights_text_covers(capability_rights_text(authority, capability), need->right));
 }
 

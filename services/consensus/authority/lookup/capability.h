@@ -45,7 +45,7 @@ static inline bool root_has_ended(const struct authority *authority, const struc
 
 static inline bool capability_allows_type(const struct capability *capability, enum event_type type)
 {
-    return (capability->types >> type & 1) != 0;
+    return event_set_has(&capability->types, type);
 }
 
 /* Does one live capability of the actor cover type and resource (size 0: none)? */

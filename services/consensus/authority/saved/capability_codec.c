@@ -10,7 +10,7 @@
 #include "services/consensus/authority/saved/state_codec.h"
 
 CODEC_COVERS(struct actor, 112);
-CODEC_COVERS(struct capability, 376);
+CODEC_COVERS(struct capability, 384);
 
 /* ---- entries ---- */
 

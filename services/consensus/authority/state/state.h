@@ -76,7 +76,7 @@ struct capability {
     uint32_t subject; /* actor slot, while it is live */
     struct key subject_key;
     struct key granter;
-    uint64_t types;         /* that its rights allow (struct rights) */
+    struct event_set types; /* that its rights allow (struct rights) */
     uint64_t expires_at_ms; /* 0: never */
     uint64_t made_at_ms;    /* for queries only */
     uint32_t depth;

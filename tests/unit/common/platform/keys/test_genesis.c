@@ -136,7 +136,7 @@ START_TEST(what_was_planned_is_read)
     ck_assert_uint_eq(read->t0_threshold, 3);
     ck_assert_str_eq(read->actors[0].capability, "root/kernel");
     ck_assert(!rights_cover(&read->actors[0].allowed, &RIGHTS_ALL));
-    ck_assert(read->actors[0].allowed.types != 0);
+    ck_assert(event_set_count(&read->actors[0].allowed.types) != 0);
 
     ck_assert_uint_eq(read->set.n, VALIDATORS);
     ck_assert_uint_eq(read->set.epoch, 1);

@@ -261,11 +261,11 @@ START_TEST(genesis_stands_in_the_root)
 END_TEST
 
 static const struct authority_grant good = {
-    {(const uint8_t *)"c", 1}, {{1}}, {(const uint8_t *)"kernel", 6}, {.types = 1}};
+    {(const uint8_t *)"c", 1}, {{1}}, {(const uint8_t *)"kernel", 6}, {.types = {{1}}}};
 static const struct authority_grant no_space = {
-    {(const uint8_t *)"c", 1}, {{1}}, {(const uint8_t *)"", 0}, {.types = 1}};
+    {(const uint8_t *)"c", 1}, {{1}}, {(const uint8_t *)"", 0}, {.types = {{1}}}};
 static const struct authority_grant no_id = {
-    {(const uint8_t *)"", 0}, {{1}}, {(const uint8_t *)"kernel", 6}, {.types = 1}};
+    {(const uint8_t *)"", 0}, {{1}}, {(const uint8_t *)"kernel", 6}, {.types = {{1}}}};
 
 static enum apm_err try_genesis(const struct authority_genesis *genesis)
 {
