@@ -89,6 +89,7 @@ kernel_schemas = files(
   '../../schemas/kernel/MemberAssigned.json',
   '../../schemas/kernel/KeyEnrolled.json',
   '../../schemas/kernel/PartyNamed.json',
+  '../../schemas/kernel/CapabilityAmended.json',
   '../../schemas/kernel/KeyNamed.json', '../../schemas/kernel/SchemaDefined.json',
   '../../schemas/kernel/ValidatorAdded.json',
   '../../schemas/kernel/RootSetChanged.json', '../../schemas/kernel/ValidatorKeyRotated.json', '../../schemas/kernel/ValidatorReinstated.json',

@@ -14,6 +14,7 @@ core_dep = declare_dependency(link_with: consensus_core, dependencies: pure_dep)
 
 authority_sources = files(
   'authority/apply/admit.c', 'authority/apply/capability_grant.c',
+  'authority/apply/capability_amend.c', 'authority/capability/narrowing.c',
   'authority/apply/capability_revoke.c', 'authority/apply/key.c', 'authority/apply/key_name.c',
   'authority/apply/lease_ahead.c', 'authority/apply/lease_end.c', 'authority/apply/lease_held.c',
   'authority/apply/lease_issue.c', 'authority/apply/lease_wait.c',

@@ -1,15 +1,11 @@
 /* The rows of scripts/bench --prices: see prices.h. Each leaves the state fit for the others. */
 #include "tests/bench/prices.h"
+#include "tests/bench/prices_capabilities.h"
 #include "common/pure/schema/value.h"
 
-#define N 100u
-#define DAY_MS 86400000u
 /* One unit of a price is a microsecond on a machine where a plain LeaseIssued, with its expiry,
  * takes so many. */
 #define PLAIN_UNITS 5.0
-
-#define ADD(world, Type, ...)                                                                      \
-    world_event(world, EVENT_##Type, &(union event_payload){.Type = {__VA_ARGS__}})
 
 static void price_plain(struct world *world)
 {
@@ -25,73 +21,6 @@ static void price_plain(struct world *world)
                                             OUTCOME_APPLIED);
     }
     (void)world_apply(world);
-}
-
-/* ---- capabilities and keys ---- */
-
-static struct span id_of(uint32_t i)
-{
-    return text(crowded_name("id", i) + CROWDED_PREFIX_BYTES - 50);
-}
-
-static void add_delegations(struct world *world)
-{
-    (void)world_bundle(world, CROWDED);
-    for (uint32_t i = 0; i < N; i++)
-        ADD(world, CapabilityDelegated, .from = text("usable"), .capability_id = id_of(i),
-            .subject = actor_key(150 + i), .rights = crowded_rights(0));
-}
-
-static void add_revocations(struct world *world)
-{
-    (void)world_bundle(world, CROWDED);
-    for (uint32_t i = 0; i < N; i++)
-        ADD(world, CapabilityRevoked, .capability_id = id_of(i));
-}
-
-static void price_CapabilityGranted(struct world *world)
-{
-    (void)world_bundle(world, CROWDED);
-    for (uint32_t i = 0; i < N; i++)
-        ADD(world, CapabilityGranted, .capability_id = id_of(i), .subject = actor_key(150 + i),
-            .rights = crowded_rights(0), .resource_prefix = text(crowded_name("g", i)));
-    measure(world, "CapabilityGranted", OUTCOME_APPLIED);
-    add_revocations(world);
-    expect_all(world, "revoking", OUTCOME_APPLIED);
-
-    struct event_list unheld = crowded_rights(0);
-    unheld.items[EVENT_LIST_MAX - 1] = text("zzzzzzzzzz/c31");
-    (void)world_bundle(world, CROWDED);
-    for (uint32_t i = 0; i < N; i++)
-        ADD(world, CapabilityGranted, .capability_id = id_of(i), .subject = actor_key(150),
-            .rights = unheld, .resource_prefix = text(crowded_name("g", i)));
-    measure(world, "CapabilityGranted, from none", OUTCOME_CAPABILITY_NOT_SUBSET);
-}
-
-static void price_CapabilityDelegated(struct world *world)
-{
-    add_delegations(world);
-    measure(world, "CapabilityDelegated", OUTCOME_APPLIED);
-    add_revocations(world);
-    expect_all(world, "revoking", OUTCOME_APPLIED);
-}
-
-static void price_CapabilityRevoked(struct world *world)
-{
-    add_delegations(world);
-    expect_all(world, "delegating", OUTCOME_APPLIED);
-    add_revocations(world);
-    measure(world, "CapabilityRevoked", OUTCOME_APPLIED);
-}
-
-/* By the root's owner, who has to be found above each capability; there and back. */
-static void price_KeyRotated(struct world *world)
-{
-    for (uint32_t i = 0; i < 2; i++) {
-        (void)world_bundle(world, 0);
-        ADD(world, KeyRotated, actor_key(CROWDED + 1 - i), {{1}}, actor_key(CROWDED + i));
-        measure(world, "KeyRotated", OUTCOME_APPLIED);
-    }
 }
 
 /* ---- leases ---- */

@@ -14,6 +14,12 @@
 #include "tests/support/type_rig.h"
 #include "tests/support/validators_world.h"
 
+#define N 100u
+#define DAY_MS 86400000u
+
+#define ADD(world, Type, ...)                                                                      \
+    world_event(world, EVENT_##Type, &(union event_payload){.Type = {__VA_ARGS__}})
+
 /* Each row runs so often in each state, and its fastest time counts. */
 #define PRICE_ROUNDS 5u
 #define PRICE_LINES_MAX 64u

@@ -26,7 +26,7 @@
 #define GENESIS_SCHEMAS_MAX 128u
 #define GENESIS_VALIDATORS_MIN 4u
 #define GENESIS_BYTES_MAX (4u * MIB)
-#define GENESIS_RULES_VERSION RULES_LAWFUL_MERGE /* the default, and the highest */
+#define GENESIS_RULES_VERSION RULES_AMENDMENTS /* the default, and the highest */
 
 /* What the chain's outcome depends on. X(name, highest value, default, lowest value): genesis may
  * set lower than limits.h has, never higher. After its expiry a lease keeps others away for another

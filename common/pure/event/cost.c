@@ -17,6 +17,8 @@
 #define COST_OF_NAMING 30u
 /* Raises the cost of an unknown name to that of a grant. */
 #define COST_OF_ENROLMENT 30u
+/* Searches the ancestors, and compares and stores the terms. */
+#define COST_OF_AMENDMENT 30u
 /* The slowest payloads consist of small values, and the limit on values ends them at this size. */
 #define CHECKED_BYTES_PER_UNIT 8u
 #define CHECKED_BYTES_MAX (12u * KIB)
@@ -92,6 +94,24 @@ static uint32_t cost_of_extension(enum event_type type, struct span payload)
                                   : (cost_passes(payload) - 1) * (size / CHECKED_BYTES_PER_UNIT);
 }
 
+static uint32_t cost_of_amendment(struct span bytes)
+{
+    UNCLEARED union event_payload payload;
+
+    if (event_payload_decode(EVENT_CapabilityAmended, bytes, &payload).verdict != PAYLOAD_OK)
+        return 0;
+    return COST_OF_AMENDMENT +
+           COST_OF_DESCENDANT * (uint32_t)payload.CapabilityAmended.descendants_max;
+}
+
+/* What a type of rules 5 or later adds to the cost of an unknown name, once it is in force. */
+static uint32_t cost_of_later_type(enum event_type type, struct span payload)
+{
+    if (type == EVENT_KeyEnrolled)
+        return COST_OF_ENROLMENT;
+    return type == EVENT_CapabilityAmended ? cost_of_amendment(payload) : 0;
+}
+
 uint32_t cost_surcharge(enum event_type type, struct span payload, uint64_t rules)
 {
     uint32_t size = (uint32_t)payload.size;
@@ -106,7 +126,7 @@ uint32_t cost_surcharge(enum event_type type, struct span payload, uint64_t rule
         return COST_OF_STEP +
                (size < CHECKED_BYTES_MAX ? size : CHECKED_BYTES_MAX) / CHECKED_BYTES_PER_UNIT +
                (rules >= event_rules(EVENT_SchemaDefined) ? cost_of_extension(type, payload) : 0) +
-               (type == EVENT_KeyEnrolled && rules >= event_rules(type) ? COST_OF_ENROLMENT : 0);
+               (rules >= event_rules(type) ? cost_of_later_type(type, payload) : 0);
     if (type == EVENT_SchemaRegistered)
         return COST_OF_REGISTRATION + size / DEFINITION_BYTES_PER_UNIT;
     return type == EVENT_ObjectsChanged ? COST_OF_EDIT * object_edits_count(payload) : 0;

@@ -30,6 +30,9 @@
 /* So many typed objects lapse by time at the start of one block, at most. */
 #define BLOCK_LAPSES_MAX 500u
 
+/* An amendment pays so much for each descendant whose terms it may have to narrow. */
+#define COST_OF_DESCENDANT 20u
+
 /* What an event costs besides under these rules. It never falls with later ones. Voters of older
  * rules have to accept every block that a released program may propose. */
 uint32_t cost_surcharge(enum event_type type, struct span payload, uint64_t rules);

@@ -45,13 +45,16 @@ uint64_t event_rules(enum event_type type)
 #define OF_RULES_3(number, name, family, verb) [number] = 3,
 #define OF_RULES_4(number, name, family, verb) [number] = 4,
 #define OF_RULES_5(number, name, family, verb) [number] = 5,
+#define OF_RULES_6(number, name, family, verb) [number] = 6,
     static const uint8_t rules[EVENT_NONE] = {
         EVENTS_OF_RULES_3(OF_RULES_3) EVENTS_DERIVED_OF_RULES_3(OF_RULES_3)
             EVENTS_OF_RULES_4(OF_RULES_4) EVENTS_DERIVED_OF_RULES_4(OF_RULES_4)
-                EVENTS_OF_RULES_5(OF_RULES_5) EVENTS_DERIVED_OF_RULES_5(OF_RULES_5)};
+                EVENTS_OF_RULES_5(OF_RULES_5) EVENTS_DERIVED_OF_RULES_5(OF_RULES_5)
+                    EVENTS_OF_RULES_6(OF_RULES_6)};
 #undef OF_RULES_3
 #undef OF_RULES_4
 #undef OF_RULES_5
+#undef OF_RULES_6
 
     return type < EVENT_NONE && rules[type] != 0 ? rules[type] : 1;
 }

@@ -139,6 +139,8 @@ static inline enum event_type event_right(enum event_type type)
 
     if (type == EVENT_KeyEnrolled) /* unless it names its parent */
         return EVENT_CapabilityGranted;
+    if (type == EVENT_CapabilityAmended)
+        return EVENT_CapabilityGranted;
     if (type == EVENT_SchemaDefined)
         return EVENT_SchemaRegistered;
     if (type == EVENT_ObjectsTransacted)

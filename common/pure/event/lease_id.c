@@ -18,3 +18,14 @@ struct hash lease_id(const struct hash *bundle, uint64_t position)
     memcpy(id.b + sizeof(half), &half, sizeof(half));
     return id;
 }
+
+bool lease_name_is_of_session(struct span resource)
+{
+    if (resource.size <= LEASE_SESSION_DIGITS)
+        return false;
+    const uint8_t *digits = resource.data + resource.size - LEASE_SESSION_DIGITS;
+    for (size_t i = 0; i < LEASE_SESSION_DIGITS; i++)
+        if (!(digits[i] >= '0' && digits[i] <= '9') && !(digits[i] >= 'a' && digits[i] <= 'f'))
+            return false;
+    return digits[-1] == '#';
+}

@@ -12,4 +12,11 @@
 /* The bundle's id, the last two bytes of which are the event's position in it, from 0. */
 struct hash lease_id(const struct hash *bundle, uint64_t position);
 
+/* The name of a session's own lease ends with '#' and this many lower-case hex digits. */
+#define LEASE_SESSION_DIGITS 16u
+/* After its capability has lost the names around it, a session can keep this many leases. */
+#define NARROWED_SESSION_LEASES_MAX 128u
+
+bool lease_name_is_of_session(struct span resource);
+
 #endif

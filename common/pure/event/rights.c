@@ -152,20 +152,71 @@ static bool insert(struct rights *rights, struct span name)
     return true;
 }
 
+/* Leaves the types as they are. */
+static bool add_name(struct rights *rights, const struct right *right)
+{
+    char name[2 * ID_BYTES_MAX + 1];
+
+    if (!is_valid(right))
+        return false;
+    memcpy(name, right->family.data, right->family.size);
+    name[right->family.size] = '/';
+    memcpy(name + right->family.size + 1, right->verb.data, right->verb.size);
+    return insert(rights, span_of(name, right->family.size + 1 + right->verb.size));
+}
+
 bool rights_add(struct rights *rights, struct span family, struct span verb)
 {
     const struct right right = {family, verb};
-    char name[2 * ID_BYTES_MAX + 1];
 
-    if (!is_valid(&right))
-        return false;
-    memcpy(name, family.data, family.size);
-    name[family.size] = '/';
-    memcpy(name + family.size + 1, verb.data, verb.size);
-    if (!insert(rights, span_of(name, family.size + 1 + verb.size)))
+    if (!add_name(rights, &right))
         return false;
     add_types(&rights->types, &right);
     return true;
+}
+
+/* The half that both allow; it is empty if they have nothing in common. */
+static struct span common_half(struct span a, struct span b)
+{
+    if (half_covers(a, b))
+        return b;
+    return right_is_star(b) ? a : span_of(NULL, 0);
+}
+
+static bool is_listed(const struct right *list, uint32_t n, const struct right *right)
+{
+    for (uint32_t i = 0; i < n; i++)
+        if (span_eq(list[i].verb, right->verb) && span_eq(list[i].family, right->family))
+            return true;
+    return false;
+}
+
+bool rights_intersect(const struct rights *a, const struct rights *b, struct rights *ret_common)
+{
+    UNCLEARED struct right of_b[RIGHTS_BYTES_MAX / sizeof("a/b") + 1], found[EVENT_LIST_MAX];
+    struct rights common = {0};
+    struct right of_a;
+    uint32_t n_b = 0, n = 0;
+
+    for (size_t cursor = 0; rights_next(rights_text(b), &cursor, &of_b[n_b]);)
+        n_b++;
+    for (size_t cursor = 0; rights_next(rights_text(a), &cursor, &of_a);) {
+        for (uint32_t i = 0; i < n_b; i++) {
+            struct right both = {common_half(of_a.family, of_b[i].family), {NULL, 0}};
+            if (both.family.size > 0)
+                both.verb = common_half(of_a.verb, of_b[i].verb);
+            if (both.verb.size == 0 || is_listed(found, n, &both))
+                continue;
+            if (n == EVENT_LIST_MAX || !add_name(&common, &both))
+                return false;
+            found[n++] = both;
+        }
+    }
+    for (size_t i = 0; i < N_ELEMENTS(common.types.words); i++)
+        common.types.words[i] = a->types.words[i] & b->types.words[i];
+    if (n > 0)
+        *ret_common = common;
+    return n > 0;
 }
 
 /* Sorts the names and drops repeats. Returns how many are left. */

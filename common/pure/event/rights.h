@@ -38,6 +38,9 @@ bool rights_cover(const struct rights *whole, const struct rights *part);
 /* The same for one right, and the text of `whole`. The rights of registered types have no bit. */
 bool rights_text_covers(struct span whole, struct span name);
 
+/* The rights that both have. False: there is none, or they are more than a grant can list. */
+bool rights_intersect(const struct rights *a, const struct rights *b, struct rights *ret_common);
+
 static inline bool rights_allow(const struct rights *rights, enum event_type type)
 {
     return event_set_has(&rights->types, type);

@@ -97,6 +97,18 @@
 #define RULES_UNTAGGED_UNIONS 5u
 #define RULES_FREE_RETIREMENT 5u
 
+/* From these rules on a capability can be amended (authority/apply/capability_amend.h). */
+#define RULES_AMENDMENTS 6u
+/* From these rules on T0's acts follow the rotations of the keys that they name
+ * (authority/apply/member_grant.h). */
+#define RULES_LASTING_PLANS 6u
+/* From these rules on the creator of an object in a joint namespace can be its member. */
+#define RULES_MEMBER_OBJECTS 6u
+/* From these rules on the versions of types take room only while they are needed. */
+#define RULES_ENDLESS_VERSIONS 6u
+/* From these rules on T0 can void a proposal, and a proposal can be bound to the T0 keys. */
+#define RULES_VOIDING 6u
+
 extern const uint64_t rules_known;
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/platform/os/mem.h"
+#include "common/pure/event/lease_id.h"
 #include "common/pure/base/hash.h"
 #include "services/libapm2/lease/held.h"
 #include "services/libapm2/engine/session.h"
@@ -12,7 +13,7 @@
 
 /* A release of it by somebody else shows after this time, however long its ttl is. */
 #define RENEW_MAX_MS 20000u
-#define SUFFIX_BYTES 8u
+#define SUFFIX_BYTES (LEASE_SESSION_DIGITS / 2u)
 #define PREFIX_BYTES_MAX (EVENT_RESOURCE_MAX - 1u - 2u * SUFFIX_BYTES)
 
 static struct session_lease *lease_of(struct list_link *link)

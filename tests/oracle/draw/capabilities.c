@@ -6,7 +6,7 @@ static struct span draw_id(struct draw *draw)
     return text_of("c%u", draw_below(draw, draw->flavour->n_ids));
 }
 
-static struct payload_CapabilityGranted draw_terms(struct draw *draw)
+struct payload_CapabilityGranted draw_terms(struct draw *draw)
 {
     struct payload_CapabilityGranted asked = {.capability_id = draw_id(draw),
                                               .rights = {1, {span_of_text("*/*")}}};

@@ -90,6 +90,8 @@ uint64_t draw_duration(struct draw *draw);
 struct span draw_name(struct draw *draw);
 struct span draw_prefix(struct draw *draw);
 struct span draw_type_prefix(struct draw *draw);
+/* What a grant or an amendment may ask for. */
+struct payload_CapabilityGranted draw_terms(struct draw *draw);
 /* Mostly that lease, and then its issuer signs. */
 void draw_lease(struct draw *draw, struct span *ret_resource, struct hash *ret_id);
 
@@ -115,6 +117,7 @@ struct wire_event draw_root_approval(struct draw *draw, struct payload_RootActsA
     X(claim, 0, 5, 1, 8, 0, 0)                                                                     \
     X(grant, 70, 10, 12, 2, 2, 1)                                                                  \
     X(revocation, 0, 3, 5, 1, 1, 2)                                                                \
+    X(amendment, 0, 5, 6, 3, 1, 2)                                                                 \
     X(rotation, 10, 2, 1, 1, 0, 3)                                                                 \
     X(key_name, 0, 1, 1, 0, 0, 0)                                                                  \
     X(assignment_to_member, 0, 2, 2, 1, 1, 1)                                                      \

@@ -30,6 +30,11 @@ static struct wire_event draw_taking(struct draw *draw, enum event_type type)
     asked.holder =
         draw_one_in(draw, 4) ? text_of("ee%02x%060d", holder.b[1], 0) : text_of("h%u", holder.b[1]);
     asked.ttl_ms = draw_duration(draw);
+    if (draw_one_in(draw, 8)) /* named as the library names a session, or nearly so */
+        asked.resource =
+            DRAW_TEXT(draw, "#0123456789abcdef", "#0123456789abcdef", "a#00000000000000f9",
+                      "a#00000000000000f9", "a#0000000000000000f", "a#000000000000000g",
+                      "a00000000000000000");
     if (draw_one_in(draw, draw->flavour->sessions))
         draw_lease(draw, &unused, &asked.session);
     draw->last_resource = asked.resource;

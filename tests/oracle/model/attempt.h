@@ -134,6 +134,8 @@ enum outcome model_approve_acts(struct attempt *attempt);
 enum outcome model_check_members(const struct attempt *attempt, struct model_capability *child);
 enum outcome model_assign_member(struct attempt *attempt);
 bool model_member_may_revoke(const struct attempt *attempt, const struct model_capability *child);
+/* The key that gets a capability if the event names this one. */
+struct key model_named_key(const struct attempt *attempt, const struct key *key);
 bool model_may_step_on(const struct attempt *attempt, const struct model_object *object);
 void model_note_type_owner(const struct attempt *attempt, struct model_version *version);
 bool model_may_govern(const struct attempt *attempt, const struct model_version *type);
@@ -164,6 +166,8 @@ enum outcome model_name_key(struct attempt *attempt);
 /* Sorted, and each once. Empty: one of them is malformed. */
 struct span model_rights_text(const struct event_list *rights);
 bool model_rights_cover(struct span whole, struct span part);
+/* Empty: they have none in common, or more than a grant can list. */
+struct span model_common_rights(struct span a, struct span b);
 /* Is the right there by its name, and not only by a star? */
 bool model_rights_name(struct span rights, const char *right);
 bool model_allows(const struct model_capability *capability, struct model_need need);
@@ -212,6 +216,14 @@ enum outcome model_grant(struct attempt *attempt);
 enum outcome model_delegate(struct attempt *attempt);
 enum outcome model_enrol(struct attempt *attempt);
 enum outcome model_revoke(struct attempt *attempt);
+/* The capability may be NULL. */
+enum outcome model_check_live(const struct model_capability *capability);
+
+/* ---- amendments.c ---- */
+
+enum outcome model_amend(struct attempt *attempt);
+/* May the key renew or release this session, although its name lies outside the key's prefix? */
+bool model_keeps_session(const struct model *model, struct model_need need);
 
 /* ---- lease_ends.c ---- */
 

@@ -14,6 +14,7 @@ static const struct handler {
     [EVENT_CapabilityGranted] = {model_grant, .right = "capability/grant", .is_of_root = true},
     [EVENT_CapabilityDelegated] = {model_delegate, .right = "capability/delegate"},
     [EVENT_CapabilityRevoked] = {model_revoke, .is_of_root = true},
+    [EVENT_CapabilityAmended] = {model_amend, .is_of_root = true},
     [EVENT_KeyEnrolled] = {.run = model_enrol},
     [EVENT_MemberAssigned] = {model_assign_member, .is_of_root = true},
     [EVENT_RootActsApproved] = {model_approve_acts, .is_of_nodes = true},
@@ -143,8 +144,11 @@ static enum outcome check_built_in(struct attempt *attempt, const struct wire_ev
          model_rights_text(&payload->CapabilityDelegated.rights).size == 0))
         return OUTCOME_BAD_PAYLOAD;
     const struct span name = handler->has_resource ? payload->LeaseIssued.resource : NO_NAME;
+    const bool may_be_session = handler->run == model_renew || handler->run == model_release;
     if (handler->right != NULL &&
-        !model_may(attempt->model, signer_needs(attempt, handler->right, name)))
+        !model_may(attempt->model, signer_needs(attempt, handler->right, name)) &&
+        !(may_be_session &&
+          model_keeps_session(attempt->model, signer_needs(attempt, handler->right, name))))
         return OUTCOME_NO_RIGHT;
     if (type == EVENT_LeaseIssued && attempt->model->rules >= 3)
         model_clear_resource(attempt);

@@ -73,7 +73,7 @@ void model_expire_capabilities(struct attempt *attempt)
     }
 }
 
-static enum outcome check_live(const struct model_capability *capability)
+enum outcome model_check_live(const struct model_capability *capability)
 {
     return capability == NULL                 ? OUTCOME_CAPABILITY_NOT_FOUND
            : capability->state == ROW_REVOKED ? OUTCOME_CAPABILITY_REVOKED
@@ -94,7 +94,7 @@ enum outcome model_revoke(struct attempt *attempt)
         !model_may(model, signer_needs(attempt, "capability/revoke", NO_NAME)))
         return OUTCOME_NO_RIGHT;
     if (!releases)
-        REQUIRE(check_live(revoked));
+        REQUIRE(model_check_live(revoked));
     if (!model_is_above(model, &attempt->signer, INDEX(model->capabilities, revoked)) &&
         !model_member_may_revoke(attempt, revoked))
         return OUTCOME_CAPABILITY_NOT_OWNER;
@@ -198,7 +198,7 @@ static struct grant read_grant(struct attempt *attempt,
                                      .id = asked->capability_id,
                                      .prefix = asked->resource_prefix,
                                      .rights = model_rights_text(&asked->rights),
-                                     .subject = asked->subject,
+                                     .subject = model_named_key(attempt, &asked->subject),
                                      .granter = attempt->signer,
                                      .expires_ms = asked->expires_at_ms,
                                      .leases_max = asked->leases_max,
@@ -207,7 +207,7 @@ static struct grant read_grant(struct attempt *attempt,
     if (asked->ttl_ms > 0)
         child.expires_ms = smaller(attempt->model->time_ms + asked->ttl_ms,
                                    child.expires_ms > 0 ? child.expires_ms : UINT64_MAX);
-    return (struct grant){child, demand_for(attempt, &asked->subject)};
+    return (struct grant){child, demand_for(attempt, &child.subject)};
 }
 
 static bool is_subset(const struct model *model, uint32_t capability, const void *context)
@@ -303,7 +303,7 @@ static enum outcome delegate(struct attempt *attempt, struct span parent,
 {
     const struct model_capability *from = model_capability(attempt->model, attempt->space, parent);
 
-    REQUIRE(check_live(from));
+    REQUIRE(model_check_live(from));
     if (!key_eq(&from->subject, &attempt->signer))
         return OUTCOME_CAPABILITY_NOT_OWNER;
     if (!model_rights_cover(from->rights, span_of_text("capability/delegate")))

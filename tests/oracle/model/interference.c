@@ -75,7 +75,9 @@ static void list_keys(struct possessions *all)
     EACH (capability, all->model->capabilities)
         if (capability->space == all->space && is_foreign(all, &capability->subject))
             ADD(all, "capability", capability->id, BYTES_OF(capability->subject),
-                BYTES_OF(capability->state), BYTES_OF(capability->releaser));
+                BYTES_OF(capability->state), BYTES_OF(capability->releaser), capability->rights,
+                capability->prefix, BYTES_OF(capability->expires_ms),
+                BYTES_OF(capability->leases_max), BYTES_OF(capability->actors_max));
     EACH (name, all->model->names)
         if (name->space == all->space && is_foreign(all, &name->key))
             ADD(all, "name", name->name, BYTES_OF(name->key));

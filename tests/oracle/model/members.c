@@ -85,6 +85,13 @@ static enum outcome check_subject(const struct attempt *attempt, const struct ke
                : OUTCOME_APPLIED;
 }
 
+struct key model_named_key(const struct attempt *attempt, const struct key *key)
+{
+    return model_is_t0(&attempt->signer) && attempt->model->rules >= 6
+               ? model_newest_key(attempt->model, key)
+               : *key;
+}
+
 enum outcome model_check_members(const struct attempt *attempt, struct model_capability *child)
 {
     if (!model_is_joint(attempt->model, attempt->space))
@@ -123,11 +130,12 @@ enum outcome model_assign_member(struct attempt *attempt)
     if (!key_is_zero(&asked->subject)) {
         if (child->login_name.size > 0)
             return OUTCOME_KEY_NOT_OWNER;
-        REQUIRE(check_subject(attempt, &asked->subject, asked->member));
-        if (model_is_rotated(model, &asked->subject))
+        const struct key subject = model_named_key(attempt, &asked->subject);
+        REQUIRE(check_subject(attempt, &subject, asked->member));
+        if (model_is_rotated(model, &subject))
             return OUTCOME_KEY_ROTATED_AWAY;
-        model_add_actor(model, &asked->subject);
-        child->subject = asked->subject;
+        model_add_actor(model, &subject);
+        child->subject = subject;
     }
     child->member = asked->member;
     child->approved_key = child->subject;

@@ -38,12 +38,13 @@ static void leave(struct model *model, struct model_waiter *waiter)
 static struct key owner_of(const struct model *model, const struct model_waiter *waiter)
 {
     const struct model_capability *payer = &model->capabilities.at[waiter->payer];
-    const struct model_need need = {model_newest_key(model, &waiter->issuer), waiter->space,
-                                    span_of_text("lease/issue"), waiter->asked.resource};
+    struct model_need need = {model_newest_key(model, &waiter->issuer), waiter->space,
+                              span_of_text("lease/issue"), waiter->asked.resource};
 
     if (model_may(model, need))
         return need.key;
-    return payer->state == ROW_LIVE ? payer->subject : (struct key){{0}};
+    need.key = payer->subject;
+    return model_allows(payer, need) ? need.key : (struct key){{0}};
 }
 
 static uint32_t find_payer(const struct attempt *attempt, struct span resource)

@@ -1,4 +1,5 @@
 /* What a capability allows, who stands above it, and which one is charged. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "tests/oracle/model/attempt.h"
@@ -73,6 +74,38 @@ bool model_rights_cover(struct span whole, struct span part)
         if (!covers_one(whole, cut(&part, ' ')))
             return false;
     return true;
+}
+
+/* Each half comes from whichever of the two has no star there. */
+static struct span combine(struct span verb_a, struct span verb_b)
+{
+    const struct span family_a = cut(&verb_a, '/'), family_b = cut(&verb_b, '/');
+    char text[2 * ID_BYTES_MAX + 2];
+
+    (void)snprintf(text, sizeof(text), "%.*s/%.*s",
+                   SPAN_ARGS(is_star(family_a) ? family_b : family_a),
+                   SPAN_ARGS(is_star(verb_a) ? verb_b : verb_a));
+    return model_copy(span_of_text(text));
+}
+
+struct span model_common_rights(struct span a, struct span b)
+{
+    struct event_list common = {.n = 0};
+
+    while (a.size > 0) {
+        const struct span of_a = cut(&a, ' ');
+        for (struct span rest = b; rest.size > 0;) {
+            const struct span of_b = cut(&rest, ' '), both = combine(of_a, of_b);
+            bool is_new = covers_one(of_b, both);
+            for (uint32_t i = 0; i < common.n; i++)
+                is_new &= !span_eq(common.items[i], both);
+            if (is_new && common.n == EVENT_LIST_MAX)
+                return NO_NAME;
+            if (is_new)
+                common.items[common.n++] = both;
+        }
+    }
+    return common.n > 0 ? model_rights_text(&common) : NO_NAME;
 }
 
 bool model_rights_name(struct span rights, const char *right)

@@ -81,6 +81,14 @@ static struct model_need any_capability(const struct model *model,
                                .space = version->space};
 }
 
+static bool is_for_voting(const struct model_capability *capability,
+                          const struct model_version *type)
+{
+    return span_begins(type->prefix, capability->prefix) &&
+           (model_rights_name(capability->rights, "adjudication/vote") ||
+            model_rights_name(capability->rights, "tool/vote"));
+}
+
 bool model_has_vote(const struct model *model, const struct model_version *version, uint32_t i)
 {
     const struct model_seat *seat = model_seat(model, version, i);
@@ -90,7 +98,8 @@ bool model_has_vote(const struct model *model, const struct model_version *versi
         now != MODEL_NONE ? any_capability(model, newest, now) : any_capability(model, version, i);
 
     if (seat->kind >= RESTS_ON_CAPABILITY)
-        return model_allows(&model->capabilities.at[seat->capability], need);
+        return model_allows(&model->capabilities.at[seat->capability], need) &&
+               is_for_voting(&model->capabilities.at[seat->capability], version);
     return seat->kind == RESTS_ON_LIST || model_may(model, need);
 }
 
@@ -108,9 +117,7 @@ static struct model_seat seat_on(const struct model *model, const struct model_v
 {
     const struct model_capability *capability = &model->capabilities.at[index];
 
-    if (!span_begins(type->prefix, capability->prefix) ||
-        (!model_rights_name(capability->rights, "adjudication/vote") &&
-         !model_rights_name(capability->rights, "tool/vote")))
+    if (!is_for_voting(capability, type))
         return (struct model_seat){RESTS_ON_ANY, 0, since};
     const struct policy_capability_id id =
         policy_capability_id("approver", &capability->subject, type->prefix);

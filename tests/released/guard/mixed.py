@@ -269,7 +269,7 @@ def check_release(report, fixture):
         use_old_programs(report, f"{name} under rules 3", old, cluster)
         with report.check(f"{name} under rules 3: the old command meets a queue"):
             meet_a_queue(old, cluster)
-        for rules in (5,) if fixture.is_of_0_4 else (4, 5):
+        for rules in (5, 6) if fixture.is_of_0_4 else (4, 5, 6):
             with report.step(f"{name}: the cluster moves to rules {rules}"):
                 move_to_rules(cluster, rules)
             use_old_programs(report, f"{name} under rules {rules}", old, cluster)
@@ -308,7 +308,7 @@ def check_new_cluster(report, fixture):
         with report.step(f"{label}: it starts"):
             cluster = found_cluster(work, fixture)
         with report.check(f"{label}: the newest rules and defaults are in force"):
-            expect_defaults(cluster, 5)
+            expect_defaults(cluster, 6)
         if fixture.is_of_0_3:
             with report.check(f"{label}: the old command reports before the first block"):
                 remote(cluster, release).run("observe", "put", "1", "--kind", "note", "--id", "a")

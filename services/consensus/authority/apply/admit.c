@@ -7,6 +7,7 @@
 #include "common/pure/step/step.h"
 #include "services/consensus/authority/lookup/actor.h"
 #include "services/consensus/authority/lookup/capability.h"
+#include "services/consensus/authority/lookup/lease_rights.h"
 #include "services/consensus/authority/lookup/login.h"
 #include "services/consensus/authority/lookup/member.h"
 #include "services/consensus/authority/governance/observations.h"
@@ -85,6 +86,8 @@ static bool has_good_rights(const struct admit_event *event)
         return rights_are_valid(&event->payload.CapabilityGranted.rights);
     if (event->type == EVENT_CapabilityDelegated)
         return rights_are_valid(&event->payload.CapabilityDelegated.rights);
+    if (event->type == EVENT_CapabilityAmended)
+        return rights_are_valid(&event->payload.CapabilityAmended.rights);
     return event->type != EVENT_KeyEnrolled || rights_are_valid(&event->payload.KeyEnrolled.rights);
 }
 
@@ -204,5 +207,6 @@ bool admit_may_act(const struct act *act, const struct admit_event *event)
         .resource = admit_resource(event),
         .time_ms = act->time_ms,
     };
-    return !admit_needs_right(event) || capability_allows(act->authority, &need);
+    return !admit_needs_right(event) || capability_allows(act->authority, &need) ||
+           lease_is_narrowed_session(act->authority, &need);
 }

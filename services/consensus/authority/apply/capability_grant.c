@@ -9,16 +9,6 @@
 #include "services/consensus/authority/type/seat.h"
 #include "services/consensus/authority/lookup/share.h"
 
-/* A time, a time to live, or the earlier of both; 0: neither. */
-static uint64_t end_of(const struct act *act, const struct payload_CapabilityGranted *asked)
-{
-    uint64_t end_ms = act->time_ms + asked->ttl_ms;
-
-    if (asked->ttl_ms == 0 || (asked->expires_at_ms != 0 && asked->expires_at_ms < end_ms))
-        return asked->expires_at_ms;
-    return end_ms;
-}
-
 /* What a grant and a delegation have in common: the requested part. */
 static bool plan_of(const struct act *act, const struct payload_CapabilityGranted *asked,
                     struct capability_plan *ret_plan)
@@ -26,9 +16,9 @@ static bool plan_of(const struct act *act, const struct payload_CapabilityGrante
     struct capability_plan plan = {
         .id = asked->capability_id,
         .space = act->space,
-        .subject = asked->subject,
+        .subject = *member_named_key(act, &asked->subject),
         .granter = act->authority->actors[act->actor].key,
-        .expires_at_ms = end_of(act, asked),
+        .expires_at_ms = capability_terms_end_ms(asked->expires_at_ms, asked->ttl_ms, act->time_ms),
         .prefix = asked->resource_prefix,
         .leases_max = (uint32_t)asked->leases_max,
         .actors_max = (uint32_t)asked->actors_max,

@@ -52,7 +52,9 @@ static uint32_t find_waiter(const struct authority *authority, const struct plac
     if (need.actor != SLOT_NONE && capability_allows(authority, &need))
         return need.actor;
     uint32_t payer = place_share_payer(authority, place, time_ms);
-    return payer != SLOT_NONE ? authority->capabilities[payer].subject : SLOT_NONE;
+    return payer != SLOT_NONE && capability_covers(authority, payer, &need)
+               ? authority->capabilities[payer].subject
+               : SLOT_NONE;
 }
 
 static bool is_its_own(const struct act *act, const struct place *place)

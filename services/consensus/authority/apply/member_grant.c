@@ -18,6 +18,13 @@ static enum outcome judge_subject(const struct act *act, const struct key *key,
     return OUTCOME_APPLIED;
 }
 
+const struct key *member_named_key(const struct act *act, const struct key *key)
+{
+    return act_is_of_t0(act) && act->authority->rules >= RULES_LASTING_PLANS
+               ? actor_current_key(act->authority, key)
+               : key;
+}
+
 static enum outcome judge_delegation(const struct act *act, const struct capability_plan *plan)
 {
     const struct joint_name member = member_of_capability(act->authority, plan->parent);
@@ -50,7 +57,7 @@ enum outcome member_judge_grant(const struct act *act, struct capability_plan *p
 static enum outcome find_new_holder(const struct act *act, const struct joint_name *member,
                                     uint32_t *ret_holder)
 {
-    const struct key *key = &act->payload->MemberAssigned.subject;
+    const struct key *key = member_named_key(act, &act->payload->MemberAssigned.subject);
     const enum outcome outcome = judge_subject(act, key, member);
 
     if (outcome != OUTCOME_APPLIED)

@@ -11,6 +11,10 @@
 /* Checks a grant below `plan->parent`, and sets `plan->member` for a child of a joint root. */
 enum outcome member_judge_grant(const struct act *act, struct capability_plan *plan);
 
+/* The key that gets a capability if the act names `key`. T0 signs its acts days before they run, so
+ * for T0 this is the key that speaks for `key` by then. */
+const struct key *member_named_key(const struct act *act, const struct key *key);
+
 /* The handler of MemberAssigned. It changes nothing unless it returns APPLIED. */
 enum outcome namespace_assign_member(const struct act *act);
 

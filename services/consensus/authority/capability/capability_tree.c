@@ -107,7 +107,7 @@ static void unlink_tree(struct authority *authority, uint32_t slot)
     struct capability *all = authority->capabilities;
     const struct capability *capability = &all[slot];
 
-    if (capability->depth == 1 && all[capability->parent].first_revoked == slot)
+    if (capability->parent != SLOT_NONE && all[capability->parent].first_revoked == slot)
         all[capability->parent].first_revoked = capability->next_sibling;
     if (capability->next_sibling != SLOT_NONE)
         all[capability->next_sibling].previous_sibling = capability->previous_sibling;
@@ -115,6 +115,13 @@ static void unlink_tree(struct authority *authority, uint32_t slot)
         all[capability->previous_sibling].next_sibling = capability->next_sibling;
     else if (capability->parent != SLOT_NONE)
         all[capability->parent].first_child = capability->next_sibling;
+}
+
+void capability_unname(struct authority *authority, const struct capability *capability)
+{
+    names_remove(&authority->capability_names, capability->names,
+                 (uint32_t)capability->id_size + capability->rights_size + capability->prefix_size +
+                     capability->login_size);
 }
 
 /* Drops one that waits to be overwritten. */
@@ -130,9 +137,7 @@ static void forget(struct authority *authority, uint32_t slot)
     *(next != SLOT_NONE ? &all[next].previous_ended : &authority->last_ended) = previous;
     authority->n_ended--;
     authority_remove(authority, &authority->capability_table.keys[slot]);
-    names_remove(&authority->capability_names, all[slot].names,
-                 (uint32_t)all[slot].id_size + all[slot].rights_size + all[slot].prefix_size +
-                     all[slot].login_size);
+    capability_unname(authority, &all[slot]);
     table_remove(&authority->capability_table, slot);
 }
 
@@ -204,6 +209,8 @@ static void mark_later(struct authority *authority, uint32_t slot)
 {
     struct capability *capability = &authority->capabilities[slot];
 
+    if (capability->has_unmarked)
+        return;
     capability->has_unmarked = true;
     capability->next_ended = authority->first_unmarked;
     authority->first_unmarked = slot;
@@ -233,13 +240,13 @@ void capability_end(struct authority *authority, uint32_t slot, enum capability_
 
 void capability_end_children(struct authority *authority, uint32_t slot, uint32_t max)
 {
-    struct capability *root = &authority->capabilities[slot];
+    struct capability *parent = &authority->capabilities[slot];
 
     flag_descendants(authority, slot);
-    for (uint32_t n = 0; n < max && root->first_child != SLOT_NONE; n++)
-        capability_end(authority, root->first_child, CAPABILITY_ENDED_REVOKED);
-    root->first_revoked = root->first_child;
-    if (root->first_revoked != SLOT_NONE && !root->has_unmarked)
+    for (uint32_t n = 0; n < max && parent->first_child != SLOT_NONE; n++)
+        capability_end(authority, parent->first_child, CAPABILITY_ENDED_REVOKED);
+    parent->first_revoked = parent->first_child;
+    if (parent->first_revoked != SLOT_NONE)
         mark_later(authority, slot);
 }
 
@@ -251,11 +258,12 @@ static uint32_t capability_mark_ended(struct authority *authority, uint32_t max)
     for (; n < max && authority->first_unmarked != SLOT_NONE; n++) {
         uint32_t slot = authority->first_unmarked;
         struct capability *capability = &authority->capabilities[slot];
-        bool is_root = capability->depth == 0;
-        uint32_t child = is_root ? capability->first_revoked : capability->first_child;
-        if (child != SLOT_NONE) {
-            capability_end(authority, child,
-                           is_root ? CAPABILITY_ENDED_REVOKED : capability->state);
+        if (capability->first_revoked != SLOT_NONE) {
+            capability_end(authority, capability->first_revoked, CAPABILITY_ENDED_REVOKED);
+            continue;
+        }
+        if (capability->state != CAPABILITY_LIVE && capability->first_child != SLOT_NONE) {
+            capability_end(authority, capability->first_child, capability->state);
             continue;
         }
         authority->first_unmarked = capability->next_ended;

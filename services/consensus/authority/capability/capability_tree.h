@@ -39,6 +39,9 @@ struct capability_texts {
 void capability_name(struct authority *authority, struct capability *capability,
                      const struct capability_texts *texts);
 
+/* Frees them again. */
+void capability_unname(struct authority *authority, const struct capability *capability);
+
 /* Nobody uses it, or only an ended capability on which nothing depends any more. */
 bool capability_id_is_free(const struct authority *authority, uint32_t space, struct span id);
 
@@ -53,7 +56,8 @@ void capability_put(struct authority *authority, uint32_t slot);
 
 /* Ends a live one and, with it, all below it. */
 void capability_end(struct authority *authority, uint32_t slot, enum capability_state state);
-/* Revokes all children of a root. At most `max` are marked now, and the rest in later blocks. */
+/* Revokes all children of a root or of its child. At most `max` are marked now, and the rest in
+ * later blocks. */
 void capability_end_children(struct authority *authority, uint32_t slot, uint32_t max);
 
 /* Sets each capability's has_ended after a state was loaded. */

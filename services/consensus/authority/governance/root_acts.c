@@ -15,8 +15,9 @@ bool root_acts_open(const struct authority *authority, const struct bundle_view 
 
 bool root_acts_allow(enum event_type type)
 {
-    return type == EVENT_CapabilityGranted || type == EVENT_CapabilityRevoked ||
-           type == EVENT_MemberAssigned || type == EVENT_KeyNamed || type == EVENT_LeaseReleased ||
+    return type == EVENT_CapabilityGranted || type == EVENT_CapabilityAmended ||
+           type == EVENT_CapabilityRevoked || type == EVENT_MemberAssigned ||
+           type == EVENT_KeyNamed || type == EVENT_LeaseReleased ||
            event_right(type) == EVENT_SchemaRegistered;
 }
 

@@ -49,6 +49,13 @@ void heir_changes_note_count(const struct authority *authority, struct capabilit
         capability->heights.crossed_limit = authority->undo->height;
 }
 
+void heir_changes_note_terms(struct authority *authority, struct capability *capability)
+{
+    heir_changes_note_move(authority, capability->subject);
+    capability->heights.crossed_limit = authority->undo->height;
+    capability->heights.last_full = minus_u64(authority->undo->height, 1);
+}
+
 /* Such a share is a part of the free room, so anybody's leases can make it full. */
 static bool follows_free_room(const struct capability *capability)
 {

@@ -3,8 +3,8 @@
  *
  * Pure, and not a part of the state. After a revocation has released a lease, several blocks may
  * pass until one of them removes it or charges it to its heir (payer.h). Meanwhile the lease counts
- * as held whenever it has an heir. That changes without any change to the lease: a capability ends
- * or moves to another key, or a share becomes full or gets room again.
+ * as held whenever it has an heir. That changes without any change to the lease: a capability ends,
+ * is amended or moves to another key, or a share becomes full or gets room again.
  *
  * Each of these causes keeps the height of its last change. The present answer is also right for
  * all heights since then, and nothing is known about earlier ones.
@@ -34,6 +34,8 @@ void heir_changes_note_move(struct authority *authority, uint32_t actor);
 /* Call it before the capability's number of leases becomes `n`. */
 void heir_changes_note_count(const struct authority *authority, struct capability *capability,
                              uint32_t n);
+/* The live capability gets other terms, so nothing is known of what it allowed before. */
+void heir_changes_note_terms(struct authority *authority, struct capability *capability);
 /* Notes which shares without a quota are full after the block of this height. */
 void heir_changes_check_shares(struct authority *authority, uint64_t height);
 

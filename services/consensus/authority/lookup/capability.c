@@ -19,6 +19,15 @@ struct rights capability_rights(const struct authority *authority,
     return rights;
 }
 
+struct capability_terms capability_terms_of(const struct authority *authority, uint32_t slot)
+{
+    const struct capability *capability = &authority->capabilities[slot];
+
+    return (struct capability_terms){
+        capability_rights(authority, capability), capability_prefix(authority, capability),
+        capability->expires_at_ms, capability->leases_max, capability->actors_max};
+}
+
 uint32_t capability_find(const struct authority *authority, uint32_t space, struct span id)
 {
     struct hash key = capability_key(authority, space, id);
@@ -37,7 +46,7 @@ static enum capability_state capability_own_state(const struct authority *author
 {
     const struct capability *all = authority->capabilities;
 
-    if (capability->state != CAPABILITY_LIVE || capability->depth != 1)
+    if (capability->state != CAPABILITY_LIVE || capability->depth == 0)
         return capability->state;
     uint32_t revoked = all[capability->parent].first_revoked;
     return revoked != SLOT_NONE && capability->number <= all[revoked].number

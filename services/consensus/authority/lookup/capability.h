@@ -10,6 +10,7 @@
 #ifndef APM2_AUTHORITY_CAPABILITY_H
 #define APM2_AUTHORITY_CAPABILITY_H
 
+#include "common/pure/event/capability_terms.h"
 #include "services/consensus/authority/state/state.h"
 
 struct hash capability_key(const struct authority *authority, uint32_t space, struct span id);
@@ -20,6 +21,8 @@ enum outcome capability_look_up(const struct act *act, struct span id, uint32_t 
 
 struct rights capability_rights(const struct authority *authority,
                                 const struct capability *capability);
+/* They borrow the prefix from the state. */
+struct capability_terms capability_terms_of(const struct authority *authority, uint32_t slot);
 
 /* Has it ended, itself or with one above it? */
 enum capability_state capability_state_of(const struct authority *authority, uint32_t slot);

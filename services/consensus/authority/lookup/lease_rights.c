@@ -1,7 +1,7 @@
 #include "services/consensus/authority/lookup/lease_rights.h"
 
+#include "common/pure/event/lease_id.h"
 #include "services/consensus/authority/lookup/actor.h"
-#include "services/consensus/authority/lookup/capability.h"
 #include "services/consensus/authority/lookup/lease.h"
 #include "services/consensus/authority/lookup/lease_time.h"
 #include "services/consensus/authority/lookup/login.h"
@@ -35,6 +35,29 @@ bool lease_is_session(const struct act *act, const struct hash *id)
     return slot != SLOT_NONE && hash_is_zero(&authority->leases[slot].session) &&
            !lease_has_run_out(authority, &authority->leases[slot], act->time_ms) &&
            lease_is_own(act, &authority->leases[slot]);
+}
+
+bool lease_is_narrowed_session(const struct authority *authority,
+                               const struct capability_need *need)
+{
+    const struct lease *all = authority->leases;
+
+    if ((event_right(need->type) != EVENT_LeaseRenewed && need->type != EVENT_LeaseReleased) ||
+        !lease_name_is_of_session(need->resource))
+        return false;
+    const uint32_t slot = lease_find(authority, need->space, need->resource);
+    if (slot == SLOT_NONE || !hash_is_zero(&all[slot].session) ||
+        all[slot].n_members > NARROWED_SESSION_LEASES_MAX)
+        return false;
+    const struct capability *payer = &authority->capabilities[all[slot].payer];
+    if (!capability_is_live(authority, all[slot].payer, need->time_ms) ||
+        payer->subject != need->actor || !capability_allows_type(payer, need->type))
+        return false;
+    for (uint32_t at = all[slot].next; at != slot; at = all[at].next)
+        if (all[at].space != need->space || !span_begins_with(lease_resource(authority, &all[at]),
+                                                              capability_prefix(authority, payer)))
+            return false;
+    return true;
 }
 
 /* An actor above the payer gets the room back, unless the lease can do without it. */

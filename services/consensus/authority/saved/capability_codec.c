@@ -122,7 +122,8 @@ static void capability_codec(struct codec *codec, struct authority *authority, u
     codec_slot(codec, &capability->subject, authority->actor_table.n_touched);
     for (size_t i = 0; i < N_ELEMENTS(links); i++)
         codec_slot(codec, links[i], authority->capability_table.n_touched);
-    if (authority->rules >= RULES_LIMITS && capability->depth == 0)
+    if ((authority->rules >= RULES_LIMITS && capability->depth == 0) ||
+        (authority->rules >= RULES_AMENDMENTS && capability->depth == 1))
         codec_slot(codec, &capability->first_revoked, authority->capability_table.n_touched);
     else if (codec_loads(codec))
         capability->first_revoked = SLOT_NONE;

@@ -103,7 +103,7 @@ struct capability {
     uint32_t previous_ended; /* of those to be overwritten */
     bool has_unmarked;       /* children have ended that are still to be marked */
     uint32_t era;            /* of a root: how often T0 has ended all its leases (root.h) */
-    uint32_t first_revoked;  /* of a root: T0 has revoked this child and all older ones (root.h) */
+    uint32_t first_revoked;  /* T0 has revoked this child and all older ones (root.h) */
     struct capability_heights heights;
     struct joint_name member; /* set only in a child of a root (member.h) */
     struct key approved_key;  /* likewise: the subject as T0 has approved it */

@@ -24,15 +24,29 @@ static bool is_actor_in(const struct authority *authority, uint32_t space, const
     return slot != SLOT_NONE;
 }
 
-static bool is_held(const struct authority *authority, uint32_t space,
+static bool covers(struct span prefix, const struct type *type)
+{
+    return prefix.size <= type->prefix_size && span_eq(prefix, span_of(type->prefix, prefix.size));
+}
+
+static bool is_for_voting(const struct authority *authority, const struct capability *capability,
+                          const struct type *type)
+{
+    return covers(capability_prefix(authority, capability), type) &&
+           policy_rights_are_for_voting(capability_rights_text(authority, capability));
+}
+
+/* An amendment may have taken the right to vote from the seat's capability. */
+static bool is_held(const struct authority *authority, const struct type *type,
                     const struct approver_seat *seat, const struct key *key)
 {
     if (seat->kind < SEAT_OF_CAPABILITY)
-        return seat->kind == SEAT_LISTED || is_actor_in(authority, space, key);
+        return seat->kind == SEAT_LISTED || is_actor_in(authority, type->space, key);
     const struct capability *capability = &authority->capabilities[seat->slot];
     return capability_is_live(authority, seat->slot, authority->time_ms) &&
            capability->number == seat->number &&
-           actor_answers_to(authority, capability->subject, key);
+           actor_answers_to(authority, capability->subject, key) &&
+           is_for_voting(authority, capability, type);
 }
 
 /* Returns the version that has the seat in force, and changes `*i` to its index there. */
@@ -66,8 +80,7 @@ uint32_t seats_held(const struct authority *authority, const struct type_version
         uint32_t at = i;
         const struct type_version *home = locate(version, &at);
         const struct approver_seat *seat = &home->seats[at];
-        if (seat->since <= revision &&
-            is_held(authority, version->type->space, seat, &home->holders[at]))
+        if (seat->since <= revision && is_held(authority, version->type, seat, &home->holders[at]))
             held |= 1u << i;
     }
     return held;
@@ -121,11 +134,6 @@ void seats_follow_past_rotations(struct authority *authority)
 
 /* ---- finding the capability ---- */
 
-static bool covers(struct span prefix, const struct type *type)
-{
-    return prefix.size <= type->prefix_size && span_eq(prefix, span_of(type->prefix, prefix.size));
-}
-
 static struct approver_seat seat_on(const struct authority *authority, const struct type *type,
                                     uint32_t slot)
 {
@@ -161,8 +169,7 @@ static struct approver_seat find_seat(const struct authority *authority, const s
         struct approver_seat seat = {.kind = SEAT_OF_ACTOR};
         if (!capability_is_live(authority, slot, authority->time_ms))
             continue;
-        if (covers(capability_prefix(authority, capability), type) &&
-            policy_rights_are_for_voting(capability_rights_text(authority, capability)))
+        if (is_for_voting(authority, capability, type))
             seat = seat_on(authority, type, slot);
         if (rank_of(authority, &seat) >= rank_of(authority, &best))
             best = seat;
@@ -223,7 +230,7 @@ static void offer(const struct act *act, struct type *type, uint32_t i, uint32_t
     const struct key *key = &authority->capabilities[slot].subject_key;
     struct approver_seat *seat = &type->newest->seats[i], offered = seat_on(authority, type, slot);
     const bool has_capability = seat->kind >= SEAT_OF_CAPABILITY;
-    const bool is_vacant = has_capability && !is_held(authority, type->space, seat, key);
+    const bool is_vacant = has_capability && !is_held(authority, type, seat, key);
     if (has_capability && !(is_by_owner && type_owner_may_govern(act, type)))
         return;
     if (is_vacant ? seat->kind == SEAT_OF_POLICY &&

@@ -2,9 +2,9 @@
  * seat - which of a type's approvers still have a vote.
  *
  * Pure; private to the authority. An approver's seat rests on its capability to vote, and is
- * vacant once that has ended in any way. Nothing is done at that moment: whoever counts votes looks
- * at the capability. Seats follow from registrations and grants, so they add nothing to the root.
- * Under rules 3 all are SEAT_LISTED, which is never vacant.
+ * vacant once that has ended or lost the right. Nothing is done at that moment: whoever counts
+ * votes looks at the capability. Seats follow from registrations and grants, so they add nothing to
+ * the root. Under rules 3 all are SEAT_LISTED, which is never vacant.
  *
  * A seat's holder is the listed key at first. From rules 5 on it changes with each rotation that
  * the holder itself signs, so it does not depend on which former keys are remembered.
