@@ -9,12 +9,12 @@ const struct option_info option_table[OPTION_END] = {OPTIONS(OPTION_ROW)};
 OPTION_SET(option_is_common, COMMON_OPTIONS)
 OPTION_SET(option_is_repeated, REPEATED_OPTIONS)
 
-#define COMMAND_OPTIONS(name, words, positionals, min, max, options, summary, details)             \
+#define COMMAND_OPTIONS(name, effect, words, positionals, min, max, options, summary, details)     \
     static OPTION_SET(options_of_##name, options)
 COMMANDS(COMMAND_OPTIONS)
 #undef COMMAND_OPTIONS
 
-#define COMMAND_ROW(name, words, positionals, min, max, options, summary, details)                 \
+#define COMMAND_ROW(name, effect, words, positionals, min, max, options, summary, details)         \
     {words, positionals, min, max, options_of_##name, summary, details, cmd_##name},
 const struct command command_table[] = {COMMANDS(COMMAND_ROW)};
 #undef COMMAND_ROW
