@@ -140,7 +140,7 @@ static inline enum event_type event_right(enum event_type type)
     if (type == EVENT_KeyEnrolled) /* unless it names its parent */
         return EVENT_CapabilityGranted;
     if (type == EVENT_CapabilityAmended)
-        return EVENT_CapabilityGranted;
+        return EVENT_CapabilityRevoked;
     if (type == EVENT_SchemaDefined)
         return EVENT_SchemaRegistered;
     if (type == EVENT_ObjectsTransacted)

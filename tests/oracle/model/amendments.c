@@ -68,7 +68,8 @@ static enum outcome check_signer(const struct attempt *attempt,
     for (uint32_t at = amended->parent; at != MODEL_NONE; at = all[at].parent) {
         if (!key_eq(&all[at].subject, &attempt->signer))
             continue;
-        if (model_rights_cover(all[at].rights, span_of_text("capability/grant capability/revoke")))
+        if (model_rights_cover(all[at].rights, span_of_text("capability/grant")) ||
+            model_rights_cover(all[at].rights, span_of_text("capability/delegate")))
             return OUTCOME_APPLIED;
         outcome = OUTCOME_NO_RIGHT;
     }
@@ -109,7 +110,7 @@ enum outcome model_amend(struct attempt *attempt)
 
     if (asked->rights.n > 0 && model_rights_text(&asked->rights).size == 0)
         return OUTCOME_BAD_PAYLOAD;
-    if (!model_may(model, signer_needs(attempt, "capability/grant", NO_NAME)))
+    if (!model_may(model, signer_needs(attempt, "capability/revoke", NO_NAME)))
         return OUTCOME_NO_RIGHT;
     REQUIRE(model_check_live(found));
     REQUIRE(check_signer(attempt, found));

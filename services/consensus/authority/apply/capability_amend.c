@@ -6,8 +6,9 @@
 #include "services/consensus/authority/lookup/capability.h"
 #include "services/consensus/authority/lookup/member.h"
 
-/* An amendment does the work of a revocation and a grant, so the ancestor needs both rights. Of the
- * signer's ancestors, the highest has the most rights. T0 amends only its own grants. */
+/* An amendment needs what a revocation and a new grant would need together, and the right to revoke
+ * has been checked. Of the signer's ancestors, the highest has the most rights. T0 amends only its
+ * own grants. */
 static enum outcome judge_signer(const struct act *act, const struct capability *capability)
 {
     const struct capability *all = act->authority->capabilities, *highest = NULL;
@@ -17,8 +18,8 @@ static enum outcome judge_signer(const struct act *act, const struct capability 
             highest = &all[at];
     if (highest == NULL || (act_is_of_t0(act) && capability->depth != 1))
         return OUTCOME_CAPABILITY_NOT_OWNER;
-    if (!capability_allows_type(highest, EVENT_CapabilityGranted) ||
-        !capability_allows_type(highest, EVENT_CapabilityRevoked))
+    if (!capability_allows_type(highest, EVENT_CapabilityGranted) &&
+        !capability_allows_type(highest, EVENT_CapabilityDelegated))
         return OUTCOME_NO_RIGHT;
     return capability_is_login(capability) ? OUTCOME_CAPABILITY_IS_LOGIN : OUTCOME_APPLIED;
 }
