@@ -8,6 +8,7 @@
 #include "common/platform/keys/consent.h"
 #include "common/platform/keys/keygen.h"
 #include "common/pure/event/login.h"
+#include "common/pure/governance/rules.h"
 #include "tests/oracle/draw/draw.h"
 #include "tests/whole/workloads/lab.h"
 #include "tests/whole/workloads/worker.h"
@@ -171,6 +172,20 @@ static void rotate(struct worker *worker, struct employee *employee)
         *employee = next;
 }
 
+/* The employee has just taken a lease, which it must be able to use afterwards. */
+static void amend(struct worker *worker, const struct employee *employee)
+{
+    if (history_model()->rules >= RULES_AMENDMENTS && !employee->is_login &&
+        worker_apply(
+            worker, "CapabilityAmended",
+            phrase("'capability_id':'%s','leases_max':9,'rights':['lease/*','object/*','key/*'],"
+                   "'descendants_max':8",
+                   employee->id.text)
+                .text,
+            "CAPABILITY_NOT_OWNER CAPABILITY_NOT_SUBSET " ENDED_BY_T0))
+        trace_count("checked", "amendments among rivals");
+}
+
 static void work(struct worker *worker, struct employee *employee)
 {
     const char *name = employee->resource.text;
@@ -179,6 +194,7 @@ static void work(struct worker *worker, struct employee *employee)
                   phrase("'resource':'%s','holder':'" MEMBER "','ttl_ms':60000", name),
                   "LEASE_CONFLICT " ENDED_BY_T0))
         return;
+    amend(worker, employee);
     /* The shared name may be typed, or bound to a rival's lease. */
     (void)apply_as(
         worker, employee, "ObjectsChanged",
