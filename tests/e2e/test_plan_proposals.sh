@@ -67,15 +67,17 @@ assert_settled acme
 # ---- the nodes collect the approvals, and one act comes too late ----
 
 sed -i 's|^shared: \[|&{prefix: more/, rights: lease/*}, |' kernel.yaml
+sed -i 's|key/rotate\]|&, leases_max: 50|' kernel.yaml
 expect 0 apm2 --node n1 namespace plan kernel.yaml --json --approve-with "${T0_KEYS[0]}"
 id=$(jq -r .id out)
-rotate acme
+must as acme capability revoke @acme:locks
 wait_until 30 "n2 knows the proposal" knows_proposal n2 "$id"
 expect 1 apm2 --node n2 governance approve "$id" --approve-with "${T0_KEYS[@]:1}"
-says '1 of 2 acts were rejected'
+says '1 of 4 acts were rejected'
 must take bolt more/a
+expect 77 take acme locks/b
 joint_apply kernel
-must take acme more/b
+must take acme locks/b
 
 # ---- size: each new member takes three grants and a name ----
 

@@ -100,7 +100,9 @@ static bool is_well_formed(struct span event)
 
     return decode(event, &act) && span_eq(event, encode(act.type, &act.payload, room)) &&
            (act.type != EVENT_CapabilityGranted ||
-            rights_are_valid(&act.payload.CapabilityGranted.rights));
+            rights_are_valid(&act.payload.CapabilityGranted.rights)) &&
+           (act.type != EVENT_CapabilityAmended ||
+            rights_are_valid(&act.payload.CapabilityAmended.rights));
 }
 
 static enum apm_err read_all(const json_t *json, const struct hash *expected, struct acts *acts,

@@ -5,8 +5,8 @@
 #include "common/platform/os/mem.h"
 #include "services/cli/consortium/plan_steps.h"
 
-/* Each lease of a former root takes an act, so one plan ends only so many. */
-#define ROOT_LEASES_ENDED_MAX 500u
+/* Each lease of a former root or an amended grant takes an act, so one plan ends only so many. */
+#define SINGLE_LEASES_ENDED_MAX 500u
 
 void plan_say(json_t *set, const char *format, ...)
 {
@@ -55,6 +55,8 @@ bool plan_keeps_revoked(const struct plan *plan, const struct charter_grant *gra
         if (key_eq(&plan->options->reinstated[i], &grant->key))
             return false;
     const struct held *seat = snapshot_seat(plan->snapshot, grant->terms.prefix, holder);
+    if (seat == NULL) /* its holder has rotated again since it ended, or is no actor any more */
+        seat = snapshot_seat(plan->snapshot, grant->terms.prefix, &grant->key);
     return seat != NULL && !seat->is_live;
 }
 
@@ -86,22 +88,23 @@ static bool plan_leases(struct plan *plan)
 {
     const struct snapshot *snapshot = plan->snapshot;
     const struct plan_list *named = &plan->options->leases;
-    uint32_t n_of_root = 0;
+    uint32_t n_single = 0;
 
     for (size_t i = 0; i < snapshot->n_leases; i++) {
         const struct held_lease *lease = &snapshot->leases[i];
         if (lease->payer == NULL)
             continue;
         plan->lease_ends[i] = plan_fate(plan, lease->payer)->loses_leases;
-        if (lease->payer->depth == 0 &&
-            (plan->options->releases_leases || is_of_distrusted(plan, &lease->issuer)) &&
-            n_of_root++ < ROOT_LEASES_ENDED_MAX)
+        const bool is_of_root = lease->payer->depth == 0;
+        if ((plan->options->releases_leases
+                 ? is_of_root || plan->forecast.lease_runs_out[i]
+                 : is_of_root && is_of_distrusted(plan, &lease->issuer)) &&
+            n_single++ < SINGLE_LEASES_ENDED_MAX)
             end_lease(plan, i);
     }
-    if (n_of_root > ROOT_LEASES_ENDED_MAX)
-        plan_say(plan->next_steps,
-                 "plan again, because one plan ends only %u of the former root's leases",
-                 ROOT_LEASES_ENDED_MAX);
+    if (n_single > SINGLE_LEASES_ENDED_MAX)
+        plan_say(plan->next_steps, "plan again, because one plan ends only %u leases one by one",
+                 SINGLE_LEASES_ENDED_MAX);
     for (uint32_t k = 0; k < named->n; k++) {
         size_t i = 0;
         while (i < snapshot->n_leases && !text_eq(snapshot->leases[i].resource, named->items[k]))
@@ -119,6 +122,7 @@ bool plan_make(struct plan *plan)
     plan->holders = mem_new(plan->charter->n_grants + 1, sizeof(*plan->holders));
     plan->fates = mem_new(plan->snapshot->n_held + 1, sizeof(*plan->fates));
     plan->lease_ends = mem_new(plan->snapshot->n_leases + 1, sizeof(*plan->lease_ends));
+    plan->forecast = forecast_begin(plan->snapshot);
     plan->admitted = json_object();
     plan->expelled = json_object();
     plan->warnings = json_object();
@@ -136,6 +140,7 @@ void plan_release(struct plan *plan)
     free(plan->holders);
     free(plan->fates);
     free(plan->lease_ends);
+    forecast_release(&plan->forecast);
     json_decref(plan->admitted);
     json_decref(plan->expelled);
     json_decref(plan->warnings);

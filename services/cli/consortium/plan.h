@@ -8,7 +8,7 @@
 #define APM2_CLI_PLAN_H
 
 #include "services/cli/consortium/charter.h"
-#include "services/cli/consortium/snapshot.h"
+#include "services/cli/consortium/forecast.h"
 
 struct plan_list {
     uint32_t n;
@@ -38,9 +38,10 @@ struct plan {
     const struct plan_options *options;
 
     struct acts acts;
-    struct key *holders; /* by grant of the file: the key that gets it */
-    struct fate *fates;  /* by capability of the snapshot */
-    bool *lease_ends;    /* by lease of the snapshot */
+    struct key *holders;      /* by grant of the file: the key that gets it */
+    struct fate *fates;       /* by capability of the snapshot */
+    bool *lease_ends;         /* by lease of the snapshot */
+    struct forecast forecast; /* of its amendments */
     /* Sets of texts, as the keys of JSON objects in the order in which they came. */
     json_t *admitted, *expelled, *warnings, *next_steps;
     struct command_error error;

@@ -1,10 +1,12 @@
-/* Compares the root's children with the file's grants. A child that serves a grant is kept, every
- * other one is revoked, and the remaining grants are made. Revocations name ids, which no member
- * can change, and come first because they free keys and room for the rest. */
+/* Compares the root's children with the file's grants. A child that serves a grant is kept, and
+ * one that resembles a grant is amended. Every other one is revoked, and the remaining grants are
+ * made. Revocations and amendments name ids, which no member can change. Revocations come first
+ * because they free keys and room for the rest. */
 #include <stdlib.h>
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/governance/rules.h"
 #include "services/cli/consortium/plan_steps.h"
 
 /* So much of a prefix goes into a new capability's id. */
@@ -18,12 +20,30 @@ struct matching {
     json_t *new_ids, *named;       /* sets */
 };
 
-static bool serves(const struct plan *plan, const struct held *branch, uint32_t i)
+/* How well a branch's terms suit a grant, from worst to best. */
+enum likeness { UNLIKE, SHARES_NAMES, SAME_NAMES, SAME_BUT_QUOTAS, SAME };
+
+static enum likeness compare_terms(const struct held *branch, const struct terms *wanted)
+{
+    if (branch->expires_ms == 0 && terms_eq(&branch->terms, wanted))
+        return SAME;
+    if (terms_are_seat(&branch->terms) || terms_are_seat(wanted) ||
+        !prefixes_overlap(branch->terms.prefix, wanted->prefix))
+        return UNLIKE;
+    struct capability_terms common = forecast_terms(&branch->terms, 0);
+    const struct capability_terms limit = forecast_terms(wanted, 0);
+    if (capability_terms_narrow(&common, &limit) == TERMS_EMPTY)
+        return UNLIKE;
+    if (!text_eq(branch->terms.prefix, wanted->prefix))
+        return SHARES_NAMES;
+    return text_eq(branch->terms.rights, wanted->rights) ? SAME_BUT_QUOTAS : SAME_NAMES;
+}
+
+static bool may_serve(const struct plan *plan, const struct held *branch, uint32_t i)
 {
     const struct charter_grant *grant = &plan->charter->grants[i];
 
-    if (!branch->is_live || branch->expires || plan_fate(plan, branch)->is_wanted ||
-        !terms_eq(&branch->terms, &grant->terms))
+    if (!branch->is_live || plan_fate(plan, branch)->is_wanted)
         return false;
     if (key_eq(&branch->subject, &plan->holders[i]))
         return branch->member[0] == 0 || text_eq(branch->member, grant->member);
@@ -31,22 +51,39 @@ static bool serves(const struct plan *plan, const struct held *branch, uint32_t 
            plan_list_has(&plan->options->lost, grant->member);
 }
 
-static void match(const struct matching *matching, uint32_t i)
+/* Of several branches, the one with the most descendants is kept. A branch from before a hand-over
+ * is kept only if it has the very terms of the file. */
+static void match(const struct matching *matching, uint32_t i, enum likeness likeness)
 {
     const struct plan *plan = matching->plan;
-    const char *member = plan->charter->grants[i].member;
+    const struct charter_grant *grant = &plan->charter->grants[i];
+    const struct held *best = NULL;
 
-    if (member[0] != 0)
-        (void)json_object_set_new(matching->listed, key_hex(&plan->holders[i]).text,
-                                  json_string(member));
     for (size_t k = 0; k < plan->snapshot->n_branches; k++) {
         const struct held *branch = &plan->snapshot->branches[k];
-        if (!serves(plan, branch, i))
-            continue;
-        matching->served_by[i] = branch;
-        *plan_fate(plan, branch) = (struct fate){.member = member, .is_wanted = true};
-        return;
+        if (may_serve(plan, branch, i) && (likeness == SAME || branch->member[0] != 0) &&
+            compare_terms(branch, &grant->terms) == likeness &&
+            (best == NULL || branch->n_below > best->n_below))
+            best = branch;
     }
+    matching->served_by[i] = best;
+    if (best != NULL)
+        *plan_fate(plan, best) = (struct fate){.member = grant->member, .is_wanted = true};
+}
+
+static void match_all(const struct matching *matching)
+{
+    const struct plan *plan = matching->plan;
+    const enum likeness least = plan->snapshot->rules >= RULES_AMENDMENTS ? SHARES_NAMES : SAME;
+
+    for (uint32_t i = 0; i < plan->charter->n_grants; i++)
+        if (plan->charter->grants[i].member[0] != 0)
+            (void)json_object_set_new(matching->listed, key_hex(&plan->holders[i]).text,
+                                      json_string(plan->charter->grants[i].member));
+    for (enum likeness likeness = SAME; likeness >= least; likeness--)
+        for (uint32_t i = 0; i < plan->charter->n_grants; i++)
+            if (matching->served_by[i] == NULL)
+                match(matching, i, likeness);
 }
 
 /* ---- what ends ---- */
@@ -181,19 +218,19 @@ static void make_grant(const struct matching *matching, const struct charter_gra
 {
     const struct held_type *policy = snapshot_type(matching->plan->snapshot, grant->terms.prefix);
     char id[ID_BYTES_MAX + 1];
-    struct right right;
+    /* The grant follows later rotations of the key that it names, while the cluster remembers that
+     * key. So it names the first key if the file does. */
+    const bool names_first = matching->plan->snapshot->rules >= RULES_LASTING_PLANS &&
+                             snapshot_is_first_key(matching->plan->snapshot, &grant->key);
 
     choose_id(matching, grant, id);
-    union event_payload payload = {
+    const union event_payload payload = {
         .CapabilityGranted = {.capability_id = log_text(id),
-                              .subject = *holder,
+                              .subject = names_first ? grant->key : *holder,
+                              .rights = terms_list_rights(&grant->terms),
                               .resource_prefix = log_text(grant->terms.prefix),
                               .leases_max = grant->terms.leases_max,
                               .actors_max = grant->terms.actors_max}};
-    struct event_list *rights = &payload.CapabilityGranted.rights;
-    for (size_t cursor = 0; rights_next(log_text(grant->terms.rights), &cursor, &right);)
-        rights->items[rights->n++] =
-            span_of(right.family.data, right.family.size + 1 + right.verb.size);
     acts_add(&matching->plan->acts, EVENT_CapabilityGranted, &payload);
     if (grant->kind == GRANT_SEAT && policy != NULL &&
         definition_find_approver(policy->definition, &grant->key) != DEFINITION_UNKNOWN)
@@ -237,6 +274,25 @@ static void provide(const struct matching *matching, uint32_t i)
         name_key(matching, holder, grant->key_name);
 }
 
+/* Revocations come first, and free the places of all that they end. */
+static bool check_room(const struct matching *matching)
+{
+    struct plan *plan = matching->plan;
+    uint64_t n_free = plan->snapshot->n_free_places;
+
+    for (size_t i = 0; i < plan->snapshot->n_held; i++)
+        n_free += plan->snapshot->held[i].is_live &&
+                  (plan->fates[i].is_revoked || plan->forecast.outlooks[i].fit == TERMS_EMPTY);
+    if (json_object_size(matching->new_ids) <= n_free)
+        return true;
+    (void)command_fail(&plan->error, APM_ERR_REJECTED,
+                       "STATE_FULL: the plan makes %zu grants, but the cluster has room for %llu",
+                       json_object_size(matching->new_ids), (unsigned long long)n_free);
+    command_hint(&plan->error, "first raise actors_max and capabilities_max, which `apm2 "
+                               "governance parameters` shows, or revoke unused capabilities");
+    return false;
+}
+
 static bool check_named_capabilities(struct plan *plan)
 {
     const struct plan_list *ids = &plan->options->capabilities;
@@ -266,18 +322,19 @@ bool plan_grants(struct plan *plan)
         json_object(), json_object()};
     for (size_t i = 0; i < plan->snapshot->n_held; i++)
         plan->fates[i].member = plan->snapshot->held[i].member;
-    for (uint32_t i = 0; i < charter->n_grants; i++)
-        match(&matching, i);
+    match_all(&matching);
     end_unwanted(&matching);
+    plan_amendments(plan, matching.served_by);
     for (uint32_t i = 0; i < charter->n_grants; i++)
         if (charter->grants[i].renames)
             name_key(&matching, &charter->grants[i].key, charter->grants[i].key_name);
     for (uint32_t i = 0; i < charter->n_grants; i++)
         provide(&matching, i);
+    const bool has_room = check_room(&matching);
     free((void *)matching.served_by);
     json_decref(matching.listed);
     json_decref(matching.workers);
     json_decref(matching.new_ids);
     json_decref(matching.named);
-    return true;
+    return has_room;
 }

@@ -111,7 +111,8 @@ bool plan_keys(struct plan *plan)
         is_good = check_member(plan, &charter->members[i]);
     for (uint32_t i = 0; is_good && i < charter->n_grants; i++) {
         plan->holders[i] = snapshot_holder(plan->snapshot, &charter->grants[i].key);
-        is_good = check_holder(plan, &charter->grants[i], &plan->holders[i]);
+        is_good = plan_keeps_revoked(plan, &charter->grants[i], &plan->holders[i]) ||
+                  check_holder(plan, &charter->grants[i], &plan->holders[i]);
     }
     return is_good;
 }

@@ -1,10 +1,8 @@
 #include "services/cli/consortium/plan_report.h"
 
+#include "services/cli/consortium/effects.h"
 #include "services/cli/consortium/plan_steps.h"
 #include "services/cli/governance/acts_text.h"
-#include "services/cli/output/output_text.h"
-
-#define ROWS_SHOWN_MAX 20u
 
 static json_t *list_of(json_t *set)
 {
@@ -21,10 +19,9 @@ static json_t *ending_capabilities(const struct plan *plan)
 
     for (size_t i = 0; i < plan->snapshot->n_held; i++) {
         const struct held *held = &plan->snapshot->held[i];
-        if (held->is_live && plan->fates[i].is_revoked)
-            (void)json_array_append_new(rows, json_pack("{s:s, s:s, s:s}", "id", held->id, "member",
-                                                        plan->fates[i].member, "subject",
-                                                        key_hex(&held->subject).text));
+        if (held->is_live && plan->fates[i].is_revoked &&
+            plan->forecast.outlooks[i].fit != TERMS_EMPTY) /* those are listed with the forecast */
+            (void)json_array_append_new(rows, effects_capability_row(held, plan->fates[i].member));
     }
     return rows;
 }
@@ -44,48 +41,24 @@ static json_t *list_leases(const struct plan *plan, bool wants_ending)
         const struct held_lease *lease = &plan->snapshot->leases[i];
         if (plan->lease_ends[i] == wants_ending &&
             (wants_ending || is_left_over(plan, lease->payer)))
-            (void)json_array_append_new(rows,
-                                        json_pack("{s:s, s:s, s:s}", "resource", lease->resource,
-                                                  "holder", lease->holder, "capability",
-                                                  lease->payer != NULL ? lease->payer->id : ""));
+            (void)json_array_append_new(rows, effects_lease_row(lease));
     }
     return rows;
 }
 
 json_t *plan_json(const struct plan *plan)
 {
-    return json_pack("{s:s, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "namespace",
-                     plan->charter->space, "joint", plan->snapshot->is_joint, "confirmed",
-                     plan->snapshot->is_confirmed, "changes", acts_describe(&plan->acts),
-                     "admitted", list_of(plan->admitted), "expelled", list_of(plan->expelled),
-                     "ending_capabilities", ending_capabilities(plan), "ending_leases",
-                     list_leases(plan, true), "left_over_leases", list_leases(plan, false),
-                     "warnings", list_of(plan->warnings), "next_steps", list_of(plan->next_steps));
-}
+    json_t *json =
+        json_pack("{s:s, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "namespace",
+                  plan->charter->space, "joint", plan->snapshot->is_joint, "confirmed",
+                  plan->snapshot->is_confirmed, "changes", acts_describe(&plan->acts), "admitted",
+                  list_of(plan->admitted), "expelled", list_of(plan->expelled),
+                  "ending_capabilities", ending_capabilities(plan), "ending_leases",
+                  list_leases(plan, true), "left_over_leases", list_leases(plan, false), "warnings",
+                  list_of(plan->warnings), "next_steps", list_of(plan->next_steps));
 
-/* The rows have three members, in the order of the headers. Consumes them. */
-static void print_rows(const char *title, const char *const headers[3], json_t *rows)
-{
-    const size_t n = json_array_size(rows);
-    struct table table;
-
-    table_init(&table, headers, 3);
-    table.is_whole = true;
-    for (size_t i = 0; i < n && i < ROWS_SHOWN_MAX; i++) {
-        json_t *row = json_array_get(rows, i);
-        const char *cells[3];
-        void *at = json_object_iter(row);
-        for (size_t k = 0; k < N_ELEMENTS(cells); k++, at = json_object_iter_next(row, at))
-            cells[k] = json_string_value(json_object_iter_value(at));
-        table_add(&table, cells);
-    }
-    if (n > 0) {
-        (void)printf("\n%s: %zu\n", title, n);
-        table_print(&table);
-    }
-    if (n > ROWS_SHOWN_MAX)
-        (void)printf("and %zu more, which --json lists\n", n - ROWS_SHOWN_MAX);
-    json_decref(rows);
+    effects_add(json, &plan->forecast, plan->lease_ends);
+    return json;
 }
 
 static void print_set(FILE *file, const char *label, json_t *set)
@@ -97,17 +70,14 @@ static void print_set(FILE *file, const char *label, json_t *set)
 
 void plan_print(const struct plan *plan)
 {
-    static const char *const of_capabilities[] = {"ID", "MEMBER", "SUBJECT"};
-    static const char *const of_leases[] = {"RESOURCE", "HOLDER", "CAPABILITY"};
+    json_t *json = plan_json(plan);
 
     (void)printf(plan->acts.n > 0 ? "changes to namespace %s:\n"
                                   : "no changes: namespace %s is as the file describes it\n",
                  plan->charter->space);
     acts_print(&plan->acts, plan->snapshot->names);
-    print_rows("capabilities that end", of_capabilities, ending_capabilities(plan));
-    print_rows("leases that end", of_leases, list_leases(plan, true));
-    print_rows("leases of a former root or grant that go on (--release-leases ends them)",
-               of_leases, list_leases(plan, false));
+    (void)effects_print(json);
+    json_decref(json);
     if (plan->acts.n > 0)
         (void)printf("\n");
     print_set(stdout, "admits the member ", plan->admitted);

@@ -10,6 +10,8 @@
 
 bool plan_keys(struct plan *plan);
 bool plan_grants(struct plan *plan);
+/* A part of plan_grants. `served_by` has the branch for each grant of the file, or NULL. */
+void plan_amendments(struct plan *plan, const struct held *const *served_by);
 bool plan_types(struct plan *plan);
 void plan_warnings(struct plan *plan);
 

@@ -70,7 +70,8 @@ const struct held *snapshot_seat(const struct snapshot *snapshot, const char *pr
 
     for (size_t i = 0; i < snapshot->n_branches && (seat == NULL || !seat->is_live); i++) {
         const struct held *branch = &snapshot->branches[i];
-        if (key_eq(&branch->subject, key) && terms_are_seat(&branch->terms) &&
+        if ((key_eq(&branch->subject, key) || key_eq(&branch->approved_key, key)) &&
+            !key_is_zero(key) && terms_are_seat(&branch->terms) &&
             text_eq(branch->terms.prefix, prefix))
             seat = branch;
     }
@@ -129,4 +130,17 @@ struct key snapshot_holder(const struct snapshot *snapshot, const struct key *ke
         key = next;
     }
     return (struct key){{0}};
+}
+
+/* A key that T0 has approved was in use under rules 5, which keep the oldest such key. */
+bool snapshot_is_first_key(const struct snapshot *snapshot, const struct key *key)
+{
+    bool is_approved = false;
+
+    for (size_t i = 0; i < snapshot->n_rotations; i++)
+        if (key_eq(&snapshot->rotations[i].to, key))
+            return false;
+    for (size_t i = 0; i < snapshot->n_branches; i++)
+        is_approved |= key_eq(&snapshot->branches[i].approved_key, key);
+    return is_approved && remembered_successor(snapshot, key) != NULL;
 }

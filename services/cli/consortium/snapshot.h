@@ -18,7 +18,8 @@ struct held {
     uint64_t depth;
     struct terms terms;
     struct key subject;
-    bool is_live, expires;
+    bool is_live;
+    uint64_t expires_ms;        /* 0: never */
     uint64_t n_leases, n_below; /* with all below it; released leases do not count */
     const char *member;         /* "": none */
     struct key approved_key;    /* of a branch: the key that T0 gave it to; zero: T0 did not */
@@ -28,7 +29,7 @@ struct held {
 struct held_lease {
     const char *resource, *holder;
     const struct held *payer; /* NULL: it was granted after the capabilities were read */
-    struct hash id;
+    struct hash id, session;  /* zero: it has no session */
     struct key issuer;
 };
 
@@ -46,6 +47,8 @@ struct snapshot {
     const char *space;
     bool is_joint, is_confirmed;
     uint64_t n_root_changes;
+    uint64_t rules, block_cost_max; /* the cluster's parameters */
+    uint64_t n_free_places;         /* for capabilities, in all namespaces together */
     struct electors electors;
     size_t n_held, n_leases, n_types, n_rotations;
     struct held *held; /* sorted by depth, and then by id */
@@ -59,7 +62,8 @@ struct snapshot {
     json_t *kept;                    /* owns the texts */
 };
 
-enum snapshot_extent { SNAPSHOT_WITHOUT_LEASES, SNAPSHOT_ALL };
+/* SNAPSHOT_WORK has only the parameters, the capabilities and the leases. */
+enum snapshot_extent { SNAPSHOT_WITHOUT_LEASES, SNAPSHOT_WORK, SNAPSHOT_ALL };
 
 /* f + 1 validators confirm the reads if an actor's key is at hand. Release the snapshot also after
  * a failure. */
@@ -74,7 +78,8 @@ void snapshot_link(struct snapshot *snapshot);
 /* NULL: there is none. */
 const struct held *snapshot_find(const struct snapshot *snapshot, const char *id);
 const struct held_type *snapshot_type(const struct snapshot *snapshot, const char *prefix);
-/* The branch that gives the key a vote at this prefix, or else one that did. */
+/* The branch that gives the key a vote at this prefix, or else one that did. The key may be its
+ * holder, or the one that T0 gave it to. */
 const struct held *snapshot_seat(const struct snapshot *snapshot, const char *prefix,
                                  const struct key *key);
 /* "": the key has no name. */
@@ -83,6 +88,9 @@ const char *snapshot_name(const struct snapshot *snapshot, const struct key *key
 /* The key that stands for this one after its holder's own rotations. It is zero for a former key
  * whose successor holds nothing any more. */
 struct key snapshot_holder(const struct snapshot *snapshot, const struct key *key);
+
+/* Does the cluster remember this key through any number of its holder's rotations? */
+bool snapshot_is_first_key(const struct snapshot *snapshot, const struct key *key);
 
 static inline struct hash_text key_hex(const struct key *key)
 {

@@ -79,6 +79,18 @@ static bool take_governance(const struct source *source, json_t *page)
     return proposal_read_t0(json_object_get(page, "t0"), &electors->t0);
 }
 
+static bool take_parameters(const struct source *source, json_t *page)
+{
+    const json_t *values = json_object_get(page, "parameters");
+
+    source->snapshot->rules = json_u64(values, "rules_version");
+    source->snapshot->block_cost_max = json_u64(values, "block_cost_max");
+    source->snapshot->n_free_places =
+        minus_u64(min_u64(json_u64(values, "actors_max"), json_u64(values, "capabilities_max")),
+                  json_u64(json_object_get(page, "used"), "actors_max"));
+    return true;
+}
+
 static bool take_capabilities(const struct source *source, json_t *page)
 {
     struct snapshot *snapshot = source->snapshot;
@@ -96,7 +108,7 @@ static bool take_capabilities(const struct source *source, json_t *page)
             .terms = {keep(snapshot, row, "resource_prefix"), keep(snapshot, row, "rights"),
                       json_u64(row, "leases_max"), json_u64(row, "actors_max")},
             .is_live = text_eq(json_text(row, "state"), "live"),
-            .expires = json_u64(row, "expires_ms") != 0,
+            .expires_ms = json_u64(row, "expires_ms"),
             .n_below = json_u64(row, "actors"),
             .member = keep(snapshot, row, "member"),
         };
@@ -164,6 +176,7 @@ static bool take_leases(const struct source *source, json_t *page)
             (struct held_lease){.resource = keep(snapshot, row, "resource"),
                                 .holder = keep(snapshot, row, "holder"),
                                 .payer = snapshot_find(snapshot, json_text(row, "capability"))};
+        (void)json_field_hex(row, "session", sizeof(lease->session), lease->session.b);
         if (!take_key(row, "issuer", &lease->issuer) ||
             !json_field_hex(row, "id", sizeof(lease->id), lease->id.b))
             return false;
@@ -229,8 +242,11 @@ static void read_names(struct source source)
 static bool read_all(const struct source *source, enum snapshot_extent extent)
 {
     if (!read_pages(source, "members", json_object(), take_governance) ||
+        !read_pages(source, "parameters", json_object(), take_parameters) ||
         !read_capabilities(source))
         return false;
+    if (extent == SNAPSHOT_WORK)
+        return read_pages(source, "leases", json_object(), take_leases);
     read_names(*source);
     return read_pages(source, "actors", json_object(), take_rotations) &&
            read_pages(source, "definitions", json_pack("{s:b}", "groups", true), take_versions) &&

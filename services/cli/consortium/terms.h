@@ -35,6 +35,17 @@ static inline bool terms_allow(const struct terms *terms, const char *right)
     return rights_text_covers(log_text(terms->rights), log_text(right));
 }
 
+/* Of a grant in a file, which has no more rights than an event can list. */
+static inline struct event_list terms_list_rights(const struct terms *terms)
+{
+    struct event_list list = {.n = 0};
+    struct right right;
+
+    for (size_t cursor = 0; rights_next(log_text(terms->rights), &cursor, &right);)
+        list.items[list.n++] = span_of(right.family.data, right.family.size + 1 + right.verb.size);
+    return list;
+}
+
 /* An approver's vote rests on such a grant. It goes to the approver's key, not to the member's. */
 static inline bool terms_are_seat(const struct terms *terms)
 {

@@ -12,6 +12,7 @@
 #include "services/cli/cluster/key_names.h"
 
 #define TEXT_BYTES_MAX (16u * MIB)
+#define ALL_NAMES "\nprefix    none: it covers ALL NAMES, those of other members too"
 #define KEY_COLUMN 10
 #define KEY_DIGITS (2 * sizeof(struct key))
 /* Text fields of events are printable ASCII without blanks, so they need no escapes. */
@@ -39,6 +40,12 @@ static void add_json(struct buf *text, json_t *value)
     json_decref(value);
 }
 
+static void add_rights(struct buf *text, const struct event_list *rights)
+{
+    for (uint32_t i = 0; i < rights->n; i++)
+        buf_printf(text, "%s %.*s", i == 0 ? "\nrights   " : "", TEXT(rights->items[i]));
+}
+
 static void describe_grant(const struct payload_CapabilityGranted *grant, struct buf *text)
 {
     const struct joint_name member = joint_name_in_id(grant->capability_id, JOINT_ID_OF_ROOT);
@@ -46,17 +53,42 @@ static void describe_grant(const struct payload_CapabilityGranted *grant, struct
     buf_printf(text, "grant %.*s to %s%s", TEXT(grant->capability_id),
                joint_name_is_set(&member) ? "member " : "a key outside all members", member.text);
     add_key(text, "key", &grant->subject);
-    buf_text(text, "\nrights   ");
-    for (uint32_t i = 0; i < grant->rights.n; i++)
-        buf_printf(text, " %.*s", TEXT(grant->rights.items[i]));
+    add_rights(text, &grant->rights);
     if (grant->resource_prefix.size > 0)
         buf_printf(text, "\nprefix    %.*s", TEXT(grant->resource_prefix));
     else
-        buf_text(text, "\nprefix    none: it covers ALL NAMES, those of other members too");
+        buf_text(text, ALL_NAMES);
     add_number(text, "leases_max", grant->leases_max);
     add_number(text, "actors_max", grant->actors_max);
     add_number(text, "expires_at_ms", grant->expires_at_ms);
     add_number(text, "ttl_ms", grant->ttl_ms);
+}
+
+static void describe_amendment(const struct payload_CapabilityAmended *amendment, struct buf *text)
+{
+    const bool may_narrow = amendment->rights.n > 0 || amendment->resource_prefix.size > 0 ||
+                            amendment->expires_at_ms != 0 || amendment->ttl_ms != 0;
+
+    buf_printf(text, "amend %.*s; its other terms stay", TEXT(amendment->capability_id));
+    add_rights(text, &amendment->rights);
+    if (amendment->resource_prefix.size > 0)
+        buf_printf(text, "\nprefix    %.*s", TEXT(amendment->resource_prefix));
+    add_number(text, "leases_max", amendment->leases_max);
+    add_number(text, "actors_max", amendment->actors_max);
+    add_number(text, "expires_at_ms", amendment->expires_at_ms);
+    add_number(text, "ttl_ms", amendment->ttl_ms);
+    for (uint32_t i = 0; i < amendment->reset.n; i++) {
+        if (span_is_text(amendment->reset.items[i], "resource_prefix"))
+            buf_text(text, ALL_NAMES);
+        else
+            buf_printf(text, "\n%.*s none: NO LIMIT", TEXT(amendment->reset.items[i]));
+    }
+    if (amendment->descendants_max != 0)
+        buf_printf(text,
+                   "\nits descendants keep what still fits; if there are more than %llu, all end",
+                   (unsigned long long)amendment->descendants_max);
+    else if (may_narrow)
+        buf_text(text, "\nif this takes anything away, all its descendants end");
 }
 
 static void describe_revocation(const struct payload_CapabilityRevoked *revoked, struct buf *text)
@@ -127,6 +159,8 @@ static void describe(const struct root_act *act, struct buf *text)
 
     if (act->type == EVENT_CapabilityGranted)
         describe_grant(&payload->CapabilityGranted, text);
+    else if (act->type == EVENT_CapabilityAmended)
+        describe_amendment(&payload->CapabilityAmended, text);
     else if (act->type == EVENT_CapabilityRevoked)
         describe_revocation(&payload->CapabilityRevoked, text);
     else if (act->type == EVENT_MemberAssigned)

@@ -109,7 +109,8 @@ struct given {
     int approved, subject;
     const char *parent; /* NULL: the root */
     bool has_ended;
-    uint64_t n_leases;
+    uint64_t n_leases, n_below;
+    struct terms terms; /* if it has rights, these replace the usual terms */
 };
 
 #define BRANCH(name, of, first, now)                                                               \
@@ -124,16 +125,94 @@ static const struct row {
     const char *lost, *stolen;
     const char *acts; /* as spell writes them; NULL: it is refused */
     const char *said; /* in the refusal or the report */
+    bool has_rules_5, is_full, releases_leases;
+    const char *lease; /* of the last capability */
 } rows[] = {
     {TWO LOCKS, .acts = "+@a:l=1 +@b:l=2 "},
     {TWO LOCKS, {{A}}, .acts = "+@b:l=2 "},
     {TWO LOCKS, {{A}, {B}}, .acts = ""},
     {ONE "shared: {prefix: l/, rights: lease/issue, leases_max: 5}",
      {{BRANCH("@a:l", "a", 1, 1)}},
-     .acts = "-@a:l +@a:l.2=1 "},
+     .acts = "-@a:l +@a:l.2=1 ",
+     .has_rules_5 = true},
+    /* Amendments */
+    {ONE "shared: {prefix: l/, rights: lease/issue, leases_max: 5}",
+     {{A}, {BELOW("A", "w", 3)}},
+     .acts = "~A{'leases_max':5} ",
+     .said = "\"ending_capabilities\": []"},
+    {ONE LOCKS,
+     {{A, .terms = {"l/", "lease/issue", 5, 6}}},
+     .acts = "~A{'reset':['leases_max','actors_max']} "},
+    {ONE "shared: {prefix: '', rights: lease/*}",
+     {{A}},
+     .acts = "~A{'rights':['lease/*'],'reset':['resource_prefix']} ",
+     .said = "ALL NAMES, those"},
+    {ONE "shared: {prefix: l/x/, rights: lease/issue}",
+     {{A, .n_below = 1}, {BELOW("A", "w", 3)}},
+     .acts = "~A{'resource_prefix':'l/x/','descendants_max':4000} ",
+     .said = "\"resource_prefix\": \"l/x/\", \"expires_ms\": 0, \"loses\": \"names\""},
+    {ONE "shared: {prefix: l/x/, rights: lease/issue}",
+     {{A, .n_below = 1}, {BELOW("A", "w", 3), .terms = {"l/y/", "lease/issue", 0, 0}}},
+     .acts = "~A{'resource_prefix':'l/x/','descendants_max':4000} ",
+     .said = "\"ending_capabilities\": [{\"id\": \"w\""},
+    {ONE "shared: {prefix: l/x/, rights: lease/issue}",
+     {{A, .n_below = 10001}, {BELOW("A", "w", 3)}},
+     .acts = "~A{'resource_prefix':'l/x/'} ",
+     .said = "\"ending_capabilities\": [{\"id\": \"w\""},
+    {ONE "shared: {prefix: l/x/, rights: lease/*}",
+     {{A, .terms = {"l/", "lease/*", 0, 0}}},
+     .lease = "l/y",
+     .acts = "~A{'resource_prefix':'l/x/','descendants_max':4000} ",
+     .said = "\"unrenewable_leases\": [{\"resource\": \"l/y\""},
+    {ONE "shared: {prefix: l/x/, rights: lease/*}",
+     {{A, .terms = {"l/", "lease/*", 0, 0}}},
+     .lease = "l/y",
+     .releases_leases = true,
+     .acts = "~A{'resource_prefix':'l/x/','descendants_max':4000} LeaseReleased ",
+     .said = "\"unrenewable_leases\": []"},
+    {ONE "shared: {prefix: l/x/, rights: lease/*}",
+     {{A, .terms = {"l/", "lease/*", 0, 0}}},
+     .lease = "l/#0123456789abcdef",
+     .releases_leases = true,
+     .acts = "~A{'resource_prefix':'l/x/','descendants_max':4000} "},
+    {ONE "shared: {prefix: l/, rights: lease/issue, leases_max: 2}",
+     {{A, .n_leases = 3}},
+     .acts = "~A{'leases_max':2} ",
+     .said = "\"used\": 3, \"limit\": 2"},
+    {ONE "shared: {prefix: m/, rights: lease/issue}", {{A}}, .acts = "-A +@a:m=1 "},
+    {ONE "shared: {prefix: l/, rights: object/write}", {{A}}, .acts = "-A +@a:l=1 "},
+    {ONE "shared: [{prefix: '', rights: lease/issue}, {prefix: l/, rights: lease/issue, "
+         "leases_max: 5}]",
+     {{A}},
+     .acts = "~A{'leases_max':5} +@a:all=1 "},
+    {ONE "shared: {prefix: l/, rights: lease/issue, leases_max: 5}",
+     {{BRANCH("X", "a", 1, 1)}, {BRANCH("Y", "a", 1, 1), .n_below = 2}},
+     .acts = "-X ~Y{'leases_max':5} "},
+    {ONE "shared: {prefix: l/, rights: lease/issue, leases_max: 5}",
+     {{BRANCH("A", "a", 2, 3)}},
+     .lost = "a",
+     .acts = "~A{'leases_max':5} A>a=1 "},
+    {ONE "shared: {prefix: l/, rights: lease/issue, leases_max: 5}",
+     {{BRANCH("A", "a", 2, 3)}},
+     .stolen = "a",
+     .acts = "-A! +@a:l=1 "},
+    {ONE "shared: {prefix: l/, rights: lease/issue, leases_max: 5}",
+     {{BRANCH("A", "", 0, 1)}},
+     .acts = "A>a=0 -A +@a:l=1 "},
+    /* Room */
+    {TWO LOCKS, {{A}}, .is_full = true, .said = "makes 1 grants, but the cluster has room for 0"},
+    {ONE "shared: {prefix: m/, rights: lease/issue}",
+     {{A}},
+     .is_full = true,
+     .acts = "-A +@a:m=1 "},
     /* Keys. The cluster remembers that 5 became 6. */
     {ONE LOCKS HOME, {{BRANCH("A", "a", 1, 3)}}, .acts = "+@a:a=3 ", .said = "has rotated"},
     {"members: {a: $5}\n" LOCKS, {{BRANCH("A", "a", 1, 6)}}, .acts = ""},
+    {"members: {a: $5}\n" LOCKS HOME, {{BRANCH("A", "a", 5, 6)}}, .acts = "+@a:a=5 "},
+    {"members: {a: $5}\n" LOCKS HOME,
+     {{BRANCH("A", "a", 5, 6)}},
+     .has_rules_5 = true,
+     .acts = "+@a:a=6 "},
     {"members: {a: $5, b: $6}\n" LOCKS, .said = "used twice"},
     {ONE LOCKS, {{BRANCH("A", "a", 1, 3), .has_ended = true}}, .said = "former key"},
     {ONE LOCKS, {{BRANCH("A", "a", 1, 3)}}, .lost = "a", .said = "former key"},
@@ -187,6 +266,9 @@ static struct snapshot snapshot_of(const struct row *row)
     struct snapshot snapshot = {
         .space = "kernel",
         .is_joint = true,
+        .rules = row->has_rules_5 ? 5 : 6,
+        .block_cost_max = 240000,
+        .n_free_places = row->is_full ? 0 : 100,
         .electors = {.t0 = {.n = 4,
                             .threshold = 3,
                             .keys = {key_of(4), key_of(7), key_of(8), key_of(9)}},
@@ -200,21 +282,41 @@ static struct snapshot snapshot_of(const struct row *row)
     snapshot.rotations[0] = (struct held_rotation){key_of(5), key_of(6)};
     for (const struct given *it = row->held;
          it < row->held + N_ELEMENTS(row->held) && it->id != NULL; it++)
-        snapshot.held[snapshot.n_held++] =
-            (struct held){.id = it->id,
-                          .parent = it->parent != NULL ? it->parent : "root",
-                          .depth = it->parent != NULL ? 2 : 1,
-                          .terms = {"l/", "lease/issue", 0, 0},
-                          .subject = key_of(it->subject),
-                          .is_live = !it->has_ended,
-                          .n_leases = it->n_leases,
-                          .member = it->member,
-                          .approved_key = key_of(it->approved)};
+        snapshot.held[snapshot.n_held++] = (struct held){
+            .id = it->id,
+            .parent = it->parent != NULL ? it->parent : "root",
+            .depth = it->parent != NULL ? 2 : 1,
+            .terms =
+                it->terms.rights != NULL ? it->terms : (struct terms){"l/", "lease/issue", 0, 0},
+            .n_below = it->n_below,
+            .subject = key_of(it->subject),
+            .is_live = !it->has_ended,
+            .n_leases = it->n_leases,
+            .member = it->member,
+            .approved_key = key_of(it->approved)};
     snapshot_link(&snapshot);
+    if (row->lease != NULL) {
+        snapshot.leases = mem_new(1, sizeof(struct held_lease));
+        snapshot.leases[snapshot.n_leases++] =
+            (struct held_lease){row->lease, "h", &snapshot.held[snapshot.n_held - 1], .id = {{1}}};
+    }
     return snapshot;
 }
 
-/* +ID=KEY grants, -ID revokes, -ID! also ends the leases, and ID>MEMBER=KEY assigns. */
+static void spell_amendment(const json_t *payload, struct buf *text)
+{
+    json_t *terms = json_deep_copy(payload);
+
+    (void)json_object_del(terms, "capability_id");
+    char *shown = json_into_text(terms, JSON_COMPACT);
+    for (char *at = shown; (at = strchr(at, '"')) != NULL;)
+        *at = '\'';
+    buf_printf(text, "~%s%s ", json_text(payload, "capability_id"), shown);
+    free(shown);
+}
+
+/* +ID=KEY grants, ~ID{...} amends, -ID revokes, -ID! also ends the leases, and ID>MEMBER=KEY
+ * assigns. */
 static void spell(const json_t *act, struct buf *text)
 {
     const json_t *payload = json_object_get(act, "payload");
@@ -223,6 +325,8 @@ static void spell(const json_t *act, struct buf *text)
 
     if (text_eq(type, "CapabilityGranted"))
         buf_printf(text, "+%s=%.1s ", id, key);
+    else if (text_eq(type, "CapabilityAmended"))
+        spell_amendment(payload, text);
     else if (text_eq(type, "CapabilityRevoked"))
         buf_printf(text, "-%s%s ", id, json_u64(payload, "release_leases") != 0 ? "!" : "");
     else if (text_eq(type, "MemberAssigned"))
@@ -251,7 +355,8 @@ START_TEST(a_file_and_a_namespace_give_these_acts)
 {
     const struct row *row = &rows[_i];
     const struct plan_options options = {.lost = {row->lost != NULL, {row->lost}},
-                                         .stolen = {row->stolen != NULL, {row->stolen}}};
+                                         .stolen = {row->stolen != NULL, {row->stolen}},
+                                         .releases_leases = row->releases_leases};
     struct snapshot snapshot = snapshot_of(row);
     struct plan plan = {.snapshot = &snapshot, .options = &options};
     struct charter *charter = parse(row->file, &plan.error);

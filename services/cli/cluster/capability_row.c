@@ -1,0 +1,18 @@
+#include "services/cli/cluster/capability_row.h"
+
+#include "services/cli/cluster/reading.h"
+
+json_t *capability_row(const struct invocation *invocation, const char *space, const char *id,
+                       struct command_error *error)
+{
+    json_t *args = json_pack("{s:s*, s:s}", "namespace", space, "id", id), *body = NULL,
+           *row = NULL;
+    const struct reading reading = {.invocation = invocation,
+                                    .request = {NULL, "capabilities", args}};
+
+    if (read_quietly(reading, &body, error) == APM_OK)
+        row = json_incref(json_array_get(json_object_get(body, "capabilities"), 0));
+    json_decref(body);
+    json_decref(args);
+    return row;
+}

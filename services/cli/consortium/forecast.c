@@ -1,0 +1,162 @@
+#include "services/cli/consortium/forecast.h"
+
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/event/cost.h"
+#include "common/pure/event/lease_id.h"
+
+/* What the rest of an amendment and its bundle cost at most. */
+#define OTHER_COST 600u
+
+struct capability_terms forecast_terms(const struct terms *terms, uint64_t expires_ms)
+{
+    struct capability_terms whole = {.prefix = log_text(terms->prefix),
+                                     .expires_at_ms = expires_ms,
+                                     .leases_max = (uint32_t)terms->leases_max,
+                                     .actors_max = (uint32_t)terms->actors_max};
+
+    (void)rights_from_text(log_text(terms->rights), &whole.rights);
+    return whole;
+}
+
+/* The number doubles in steps, so a repeated request mostly has the same content. */
+uint64_t forecast_descendants_max(uint64_t n_below, uint64_t wanted, uint64_t block_cost_max)
+{
+    uint64_t n = max_u64(wanted, 1);
+
+    while (n < 2 * n_below)
+        n *= 2;
+    return min_u64(min_u64(n, EVENT_DESCENDANTS_MAX),
+                   minus_u64(block_cost_max, OTHER_COST) / COST_OF_DESCENDANT);
+}
+
+struct forecast forecast_begin(const struct snapshot *snapshot)
+{
+    const struct forecast forecast = {snapshot,
+                                      mem_new(snapshot->n_held + 1, sizeof(struct outlook)),
+                                      mem_new(snapshot->n_leases + 1, sizeof(bool))};
+
+    for (size_t i = 0; i < snapshot->n_held; i++)
+        forecast.outlooks[i].terms =
+            forecast_terms(&snapshot->held[i].terms, snapshot->held[i].expires_ms);
+    return forecast;
+}
+
+void forecast_amend(struct forecast *forecast, const struct held *held,
+                    const struct capability_terms *terms, uint64_t descendants_max)
+{
+    struct outlook *outlook = forecast_of(forecast, held);
+    const bool narrows = !capability_terms_cover(terms, &outlook->terms);
+
+    *outlook = (struct outlook){*terms, narrows ? TERMS_NARROWED : TERMS_FIT, true,
+                                narrows && held->n_below > descendants_max};
+}
+
+/* Parents precede their children in the snapshot. */
+static void narrow_descendants(const struct forecast *forecast)
+{
+    const struct snapshot *snapshot = forecast->snapshot;
+
+    for (size_t i = 0; i < snapshot->n_held; i++) {
+        const struct held *parent = snapshot_find(snapshot, snapshot->held[i].parent);
+        struct outlook *outlook = &forecast->outlooks[i];
+        if (!snapshot->held[i].is_live || parent == NULL)
+            continue;
+        const struct outlook *above = forecast_of(forecast, parent);
+        if (above->fit == TERMS_EMPTY || above->ends_all_below)
+            outlook->fit = TERMS_EMPTY;
+        else if (above->fit == TERMS_NARROWED)
+            outlook->fit = capability_terms_narrow(&outlook->terms, &above->terms);
+    }
+}
+
+/* ---- leases ---- */
+
+/* `resource` is NULL for any name. */
+static bool allows_renewal(const struct forecast *forecast, const struct held *held,
+                           const char *resource)
+{
+    const struct outlook *outlook = forecast_of(forecast, held);
+
+    return held->is_live && outlook->fit != TERMS_EMPTY &&
+           rights_allow(&outlook->terms.rights, EVENT_LeaseRenewed) &&
+           (resource == NULL || span_begins_with(log_text(resource), outlook->terms.prefix));
+}
+
+static bool loses_right(const struct forecast *forecast, const struct held_lease *lease)
+{
+    const struct snapshot *snapshot = forecast->snapshot;
+    const struct held *payer = lease->payer;
+
+    if (payer == NULL || forecast_of(forecast, payer)->fit == TERMS_FIT ||
+        !terms_allow(&payer->terms, "lease/renew") ||
+        allows_renewal(forecast, payer, lease->resource))
+        return false;
+    for (size_t i = 0; i < snapshot->n_held; i++)
+        if (key_eq(&snapshot->held[i].subject, &payer->subject) &&
+            allows_renewal(forecast, &snapshot->held[i], lease->resource))
+            return false;
+    return true;
+}
+
+/* A session that has lost the right for its own name goes on while all its leases fit. `members`
+ * lists them by their places in the snapshot, and may be NULL. */
+static bool keeps_session(const struct forecast *forecast, const struct held_lease *session,
+                          const json_t *members)
+{
+    bool is_kept = lease_name_is_of_session(log_text(session->resource)) &&
+                   json_array_size(members) <= NARROWED_SESSION_LEASES_MAX &&
+                   allows_renewal(forecast, session->payer, NULL);
+
+    for (size_t i = 0; is_kept && i < json_array_size(members); i++)
+        is_kept = allows_renewal(
+            forecast, session->payer,
+            forecast->snapshot->leases[json_integer_value(json_array_get(members, i))].resource);
+    return is_kept;
+}
+
+/* Returns a new object, with the members of each session under the session's id. */
+static json_t *group_by_session(const struct snapshot *snapshot)
+{
+    json_t *sessions = json_object();
+
+    for (size_t i = 0; i < snapshot->n_leases; i++) {
+        const struct hash_text id = hash_to_text(&snapshot->leases[i].session);
+        if (hash_is_zero(&snapshot->leases[i].session))
+            continue;
+        if (json_object_get(sessions, id.text) == NULL)
+            (void)json_object_set_new(sessions, id.text, json_array());
+        (void)json_array_append_new(json_object_get(sessions, id.text),
+                                    json_integer((json_int_t)i));
+    }
+    return sessions;
+}
+
+void forecast_finish(struct forecast *forecast)
+{
+    const struct snapshot *snapshot = forecast->snapshot;
+    json_t *sessions = group_by_session(snapshot);
+
+    narrow_descendants(forecast);
+    for (size_t i = 0; i < snapshot->n_leases; i++) {
+        const struct held_lease *lease = &snapshot->leases[i];
+        if (!loses_right(forecast, lease))
+            continue;
+        const json_t *members = json_object_get(sessions, hash_to_text(&lease->id).text);
+        if (hash_is_zero(&lease->session) && keeps_session(forecast, lease, members))
+            continue;
+        forecast->lease_runs_out[i] = true;
+        for (size_t k = 0; k < json_array_size(members); k++)
+            forecast->lease_runs_out[json_integer_value(json_array_get(members, k))] = true;
+    }
+    json_decref(sessions);
+}
+
+void forecast_release(struct forecast *forecast)
+{
+    free(forecast->outlooks);
+    free(forecast->lease_runs_out);
+    *forecast = (struct forecast){0};
+}
