@@ -56,7 +56,7 @@ cli_sources = files(
   'consortium/charter_read.c', 'consortium/plan.c', 'consortium/plan_grants.c', 'consortium/plan_keys.c',
   'consortium/plan_report.c', 'consortium/plan_types.c', 'consortium/plan_warnings.c',
   'consortium/effects.c', 'consortium/forecast.c', 'consortium/plan_amendments.c',
-  'cluster/capability_row.c',
+  'cluster/capability_row.c', 'commands/cmd_capability_amend.c',
   'consortium/snapshot.c', 'consortium/snapshot_read.c', 'doctor/doctor_control.c', 'output/control_text.c',
   'commands/cmd_namespace_export.c', 'commands/cmd_namespace_plan.c',
   # One per row of line/commands.def.

@@ -7,6 +7,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/policy_text.h"
+#include "services/cli/cluster/capability_row.h"
 #include "services/cli/cluster/key_names.h"
 #include "services/cli/cluster/reading.h"
 #include "services/cli/line/confirm.h"
@@ -16,30 +17,31 @@
 struct revocation {
     const struct invocation *invocation;
     const char *id;
-    json_t *rows; /* of the capabilities that were read, by id */
+    json_t *rows;          /* of the capabilities that were read, by id */
+    const json_t *amended; /* as policy_warn_of_amendment gets it; NULL for a revocation */
 };
 
 static const json_t *row_of(const struct revocation *revocation, const char *id)
 {
-    if (json_object_get(revocation->rows, id) == NULL) {
-        json_t *args = json_pack("{s:s*, s:s}", "namespace",
-                                 revocation->invocation->option[OPTION_namespace], "id", id),
-               *body = NULL;
-        const struct reading reading = {.invocation = revocation->invocation,
-                                        .request = {NULL, "capabilities", args}};
-        if (read_quietly(reading, &body, &(struct command_error){0}) == APM_OK)
-            (void)json_object_set(revocation->rows, id,
-                                  json_array_get(json_object_get(body, "capabilities"), 0));
-        json_decref(args);
-        json_decref(body);
-    }
+    if (json_object_get(revocation->rows, id) == NULL)
+        (void)json_object_set_new(revocation->rows, id,
+                                  capability_row(revocation->invocation,
+                                                 revocation->invocation->option[OPTION_namespace],
+                                                 id, &(struct command_error){0}));
     return json_object_get(revocation->rows, id);
 }
 
-static bool ends(const struct revocation *revocation, const char *id)
+static bool ends(const struct revocation *revocation, const json_t *policy, const char *id)
 {
+    if (revocation->amended != NULL) {
+        const json_t *prefix = json_object_get(revocation->amended, id);
+        char name[EVENT_RESOURCE_MAX + 2];
+        (void)snprintf(name, sizeof(name), "%s/", json_text(policy, "policy"));
+        return prefix != NULL &&
+               (json_is_null(prefix) ||
+                !span_begins_with(span_of_text(name), span_of_text(json_string_value(prefix))));
+    }
     const bool has_descendants = json_u64(row_of(revocation, revocation->id), "actors") > 0;
-
     for (uint32_t i = 0;
          has_descendants && i < ANCESTORS_MAX && id[0] != 0 && strcmp(id, revocation->id) != 0; i++)
         id = json_text(row_of(revocation, id), "parent");
@@ -58,7 +60,7 @@ static bool is_of_root(const struct revocation *revocation)
 static void warn_if_unbound(const struct revocation *revocation, const json_t *policy,
                             const json_t *voter)
 {
-    if (json_object_get(voter, "capability") == NULL &&
+    if (revocation->amended == NULL && json_object_get(voter, "capability") == NULL &&
         strcmp(json_text(row_of(revocation, revocation->id), "subject"),
                policy_current_key(voter)) == 0)
         (void)fprintf(stderr,
@@ -80,7 +82,7 @@ static bool leaves_too_few(const struct revocation *revocation, const json_t *po
         json_t *voter = json_array_get(voters, i);
         if (json_flag(voter, "revoked"))
             continue;
-        const bool is_ending = ends(revocation, json_text(voter, "capability"));
+        const bool is_ending = ends(revocation, policy, json_text(voter, "capability"));
         n_ending += is_ending;
         if (!is_ending)
             (void)json_array_append(left, voter);
@@ -102,10 +104,10 @@ static bool leaves_too_few(const struct revocation *revocation, const json_t *po
     return true;
 }
 
-enum apm_err policy_warn_of_revocation(const struct invocation *invocation, const char *id,
-                                       struct command_error *ret_error)
+/* True: a policy is left with too few approvers. */
+static bool warn_of_ending_votes(struct revocation revocation)
 {
-    const struct revocation revocation = {invocation, id, json_object()};
+    const struct invocation *invocation = revocation.invocation;
     struct command_error unread = {0};
     json_t *body = NULL;
     bool is_doubtful = false;
@@ -121,7 +123,21 @@ enum apm_err policy_warn_of_revocation(const struct invocation *invocation, cons
         is_doubtful |= leaves_too_few(&revocation, json_array_get(policies, i));
     json_decref(body);
     json_decref(revocation.rows);
-    return is_doubtful && confirm_has_person(invocation)
+    return is_doubtful;
+}
+
+void policy_warn_of_amendment(const struct invocation *invocation, const json_t *voting)
+{
+    if (json_object_size(voting) > 0)
+        (void)warn_of_ending_votes(
+            (struct revocation){invocation, invocation->args[0], json_object(), voting});
+}
+
+enum apm_err policy_warn_of_revocation(const struct invocation *invocation, const char *id,
+                                       struct command_error *ret_error)
+{
+    return warn_of_ending_votes((struct revocation){invocation, id, json_object(), NULL}) &&
+                   confirm_has_person(invocation)
                ? confirm(invocation, "It is safer to change the policy's approvers first",
                          ret_error)
                : APM_OK;

@@ -1,6 +1,6 @@
 /*
- * policy_warning - what the revocation of a capability or the rotation of a key will do to
- * policies.
+ * policy_warning - what the revocation or amendment of a capability, or the rotation of a key, will
+ * do to policies.
  */
 #ifndef APM2_POLICY_WARNING_H
 #define APM2_POLICY_WARNING_H
@@ -11,6 +11,11 @@
  * terminal then declines: nothing else may keep a capability from being revoked. */
 WARN_UNUSED enum apm_err policy_warn_of_revocation(const struct invocation *invocation,
                                                    const char *id, struct command_error *ret_error);
+
+/* Gives the same warnings for an amendment, without asking. `voting` has the capabilities for
+ * voting that it narrows, by id: each with the prefix below which it can still vote, or with null.
+ */
+void policy_warn_of_amendment(const struct invocation *invocation, const json_t *voting);
 
 /* The same for a rotation of `key`, in hex, and for all namespaces that the signer may read. A vote
  * ends with any rotation before rules 5, and under all rules with one that another key imposes. */

@@ -107,7 +107,8 @@ static bool watch_policies(struct watcher *watcher)
 {
     struct apm2_approval_task task = watcher->task;
     json_t *body = NULL;
-    bool is_whole = !add_watch(watcher, "", "SchemaRegistered,SchemaDefined,CapabilityRevoked");
+    bool is_whole = !add_watch(
+        watcher, "", "SchemaRegistered,SchemaDefined,CapabilityRevoked,CapabilityAmended");
 
     task.verb = APM2_APPROVAL_POLICIES;
     is_whole &= approval_call_in(watcher->reading.session, &task, &body,

@@ -1,28 +1,19 @@
-#include "services/cli/cluster/reading.h"
+#include "common/platform/json/json_field.h"
+#include "services/cli/cluster/capability_row.h"
 #include "services/cli/submit/submit_session.h"
 #include "services/cli/approval/policy_warning.h"
 
 /* Whoever revokes to get room back would otherwise look for it in vain. */
 static void say_leases_left(const struct invocation *invocation)
 {
-    struct command_error ignored = {0};
-    const char *space = invocation->option[OPTION_namespace];
-    json_t *args = json_pack("{s:s, s:s}", "namespace", space != NULL ? space : "kernel", "id",
-                             invocation->args[0]);
-    const struct reading reading = {.invocation = invocation,
-                                    .request = {NULL, "capabilities", args}};
-    json_t *body = NULL;
+    json_t *row = capability_row(invocation, invocation->option[OPTION_namespace],
+                                 invocation->args[0], &(struct command_error){0});
 
-    if (read_quietly(reading, &body, &ignored) == APM_OK) {
-        const json_t *capability = json_array_get(json_object_get(body, "capabilities"), 0);
-        long long n = json_integer_value(json_object_get(capability, "leases"));
-        if (n > 0)
-            (void)printf("leases that go on until they expire: %lld; to end them, repeat this with "
-                         "--release-leases\n",
-                         n);
-    }
-    json_decref(args);
-    json_decref(body);
+    if (json_u64(row, "leases") > 0)
+        (void)printf("leases that go on until they expire: %llu; to end them, repeat this with "
+                     "--release-leases\n",
+                     (unsigned long long)json_u64(row, "leases"));
+    json_decref(row);
 }
 
 int cmd_capability_revoke(const struct invocation *invocation)

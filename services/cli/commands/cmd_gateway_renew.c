@@ -1,28 +1,20 @@
-/* Prolongs a caller: its key gets a new capability on the terms of the old one. */
+/* Prolongs a caller by amending its capability. Where that is not possible, its key gets a new
+ * capability on the terms of the old one. */
 #include <stdio.h>
 #include <string.h>
 
 #include "common/platform/json/json_field.h"
+#include "common/pure/governance/rules.h"
+#include "services/cli/cluster/capability_row.h"
 #include "services/cli/cluster/reading.h"
+#include "services/cli/consortium/forecast.h"
 #include "services/cli/gateway/caller_folder.h"
 #include "services/cli/gateway/credential.h"
 #include "services/cli/output/output_json.h"
 #include "services/cli/submit/capability_payload.h"
 
-/* A new reference to the capability's row. NULL: the cluster has none, or `error` is set. */
-static json_t *find_capability(const struct invocation *invocation, const char *space,
-                               const char *id, struct command_error *error)
-{
-    json_t *args = json_pack("{s:s, s:s}", "namespace", space, "id", id), *body = NULL, *row = NULL;
-    const struct reading reading = {.invocation = invocation,
-                                    .request = {"consensus", "capabilities", args}};
-
-    if (read_quietly(reading, &body, error) == APM_OK)
-        row = json_incref(json_array_get(json_object_get(body, "capabilities"), 0));
-    json_decref(body);
-    json_decref(args);
-    return row;
-}
+/* The logins that an amendment pays for at least, because an earlier end narrows them. */
+#define LOGINS_PAID_MIN 256u
 
 /* Keeps those that a revocation still has to end, or whose leases it may have to release. */
 static enum apm_err prune_former(const struct invocation *invocation, struct caller_file *file,
@@ -31,7 +23,7 @@ static enum apm_err prune_former(const struct invocation *invocation, struct cal
     uint32_t n = 0;
 
     for (uint32_t i = 0; i < file->n_former && error->err == APM_OK; i++) {
-        json_t *row = find_capability(invocation, file->space, file->former[i], error);
+        json_t *row = capability_row(invocation, file->space, file->former[i], error);
         if (row != NULL && (strcmp(json_text(row, "state"), "live") == 0 ||
                             json_integer_value(json_object_get(row, "leases")) > 0))
             memmove(file->former[n++], file->former[i], sizeof(file->former[i]));
@@ -46,16 +38,28 @@ static enum apm_err prune_former(const struct invocation *invocation, struct cal
     return error->err;
 }
 
-static enum apm_err add_subject(const struct caller_folder *folder, const char *name, json_t *grant,
-                                struct command_error *error)
+/* The gateway's user can write the file, and must not gain rights by that. So the capability has to
+ * be that of the caller's key, within the caller's prefix. `ret_row` is a new reference. */
+static enum apm_err read_capability(const struct caller_folder *folder,
+                                    const struct caller_file *file, json_t **ret_row,
+                                    struct command_error *error)
 {
     struct apm2_key *key = NULL;
+    struct key subject;
 
-    if (caller_folder_read_key(folder, name, &key, error) != APM_OK)
+    if (caller_folder_read_key(folder, file->name, &key, error) != APM_OK)
         return error->err;
-    (void)json_object_set_new(grant, "subject", json_of_hex(apm2_key_public(key), APM2_HASH_BYTES));
+    *ret_row = capability_row(folder->invocation, file->space, file->capability, error);
+    const bool is_same = json_field_hex(*ret_row, "subject", sizeof(subject), subject.b) &&
+                         memcmp(subject.b, apm2_key_public(key), sizeof(subject)) == 0 &&
+                         prefix_covers(file->prefix, json_text(*ret_row, "resource_prefix"));
     apm2_key_close(&key);
-    return APM_OK;
+    if (error->err != APM_OK || is_same)
+        return error->err;
+    return command_fail(error, APM_ERR_NOT_FOUND,
+                        "the cluster has no capability %s for this key and prefix any more; revoke "
+                        "the caller, and add it again",
+                        file->capability);
 }
 
 static void copy_unless_given(json_t *grant, const char *name, json_t *value)
@@ -65,57 +69,94 @@ static void copy_unless_given(json_t *grant, const char *name, json_t *value)
         (void)json_object_set(grant, name, value);
 }
 
-static enum apm_err add_old_terms(const struct invocation *invocation,
-                                  const struct caller_file *file, json_t *grant,
-                                  struct command_error *error)
+static void add_old_terms(const struct invocation *invocation, json_t *old, json_t *grant)
 {
-    json_t *old = find_capability(invocation, file->space, file->capability, error);
-
-    for (const char *at = old != NULL ? json_text(old, "rights") : ""; *at != 0;
-         at += strspn(at, " ")) {
+    for (const char *at = json_text(old, "rights"); *at != 0; at += strspn(at, " ")) {
         size_t size = strcspn(at, " ");
         (void)json_array_append_new(json_object_get(grant, "rights"), json_stringn(at, size));
         at += size;
     }
-    if (file->prefix[0] != 0)
-        (void)json_object_set_new(grant, "resource_prefix", json_string(file->prefix));
     if (has_option(invocation, OPTION_parent))
         (void)json_object_set_new(grant, "from", json_string(invocation->option[OPTION_parent]));
     copy_unless_given(grant, "from", json_object_get(old, "parent"));
+    copy_unless_given(grant, "subject", json_object_get(old, "subject"));
+    copy_unless_given(grant, "resource_prefix", json_object_get(old, "resource_prefix"));
     copy_unless_given(grant, "leases_max", json_object_get(old, "leases_max"));
     if (!has_option(invocation, OPTION_ttl) && json_u64(old, "expires_ms") != 0)
         copy_unless_given(grant, "expires_at_ms", json_object_get(old, "expires_ms"));
     copy_unless_given(grant, "actors_max", json_object_get(old, "actors_max"));
-    /* The gateway's user can write the file, and must not gain rights by that. */
-    bool is_same = old != NULL && strcmp(json_text(old, "resource_prefix"), file->prefix) == 0 &&
-                   json_equal(json_object_get(old, "subject"), json_object_get(grant, "subject"));
-    json_decref(old);
-    if (error->err != APM_OK || is_same)
-        return error->err;
-    return command_fail(error, APM_ERR_NOT_FOUND,
-                        "the cluster has no capability %s for this key and prefix any more; revoke "
-                        "the caller, and add it again",
-                        file->capability);
 }
 
-static void report(const struct invocation *invocation, const struct caller_file *file)
+/* Returns the exit code. */
+static int replace(const struct caller_folder *folder, struct caller_file *file, json_t *old)
 {
-    json_t *json = credential_describe(file);
+    const struct invocation *invocation = folder->invocation;
+    struct command_error error = {0};
+    json_t *grant = NULL;
 
-    if (say_is_json(invocation))
-        output_json(json);
+    if (capability_terms(invocation, &grant, &error) != APM_OK ||
+        prune_former(invocation, file, &error) != APM_OK) {
+        json_decref(grant);
+        return say_error(invocation, &error);
+    }
+    add_old_terms(invocation, old, grant);
+    const bool has_quota = json_u64(grant, "leases_max") != 0;
+    const int code = caller_folder_renew(folder, file, grant);
+    if (code != 0 || say_is_json(invocation))
+        return code;
+    (void)printf("%s is renewed; its capability is now %s\n", file->name, file->capability);
+    if (json_u64(old, "actors") > 0)
+        (void)fprintf(stderr, "apm2: note: its %llu logins and other descendants have ended\n",
+                      (unsigned long long)json_u64(old, "actors"));
+    if (has_quota) /* validators charge the capability that took a lease or wrote an object */
+        (void)fprintf(stderr,
+                      "apm2: note: the leases and objects that %s has now do not count against the "
+                      "new quota\n",
+                      file->name);
+    return 0;
+}
+
+/* Returns the exit code. */
+static int amend(const struct caller_folder *folder, const struct caller_file *file,
+                 const json_t *row, const json_t *parameters)
+{
+    struct command_error error = {0};
+    json_t *amendment = NULL;
+
+    if (capability_amendment(folder->invocation, file->capability, &amendment, &error) != APM_OK)
+        return say_error(folder->invocation, &error);
+    json_set_u64(amendment, "descendants_max",
+                 forecast_descendants_max(json_u64(row, "actors"), LOGINS_PAID_MIN,
+                                          json_u64(parameters, "block_cost_max")));
+    const int code = caller_folder_amend(folder, file, amendment);
+    if (code == 0 && !say_is_json(folder->invocation))
+        (void)printf("%s is renewed; its capability is still %s\n", file->name, file->capability);
+    return code;
+}
+
+static int renew(const struct caller_folder *folder, struct caller_file *file, json_t *row)
+{
+    const struct invocation *invocation = folder->invocation;
+    const char *parent = invocation->option[OPTION_parent];
+    json_t *args = json_pack("{s:s}", "namespace", file->space), *body = NULL;
+    const struct reading reading = {.invocation = invocation,
+                                    .request = {NULL, "parameters", args}};
+    struct command_error error = {0};
+    const enum apm_err err = read_quietly(reading, &body, &error);
+    const json_t *parameters = json_object_get(body, "parameters");
+    int code;
+
+    if (err != APM_OK)
+        code = say_error(invocation, &error);
+    else if (json_u64(parameters, "rules_version") >= RULES_AMENDMENTS &&
+             text_eq(json_text(row, "state"), "live") &&
+             (parent == NULL || text_eq(parent, json_text(row, "parent"))))
+        code = amend(folder, file, row, parameters);
     else
-        (void)printf("%s is renewed; its capability is now %s\n", file->name, file->capability);
-    json_decref(json);
-}
-
-/* Validators charge the capability that took a lease or wrote an object, and those above it. */
-static void note_fresh_quota(const struct caller_file *file)
-{
-    (void)fprintf(stderr,
-                  "apm2: note: the leases and objects that %s has now do not count against the new "
-                  "quota; only a quota of its --parent lasts through renewals\n",
-                  file->name);
+        code = replace(folder, file, row);
+    json_decref(body);
+    json_decref(args);
+    return code;
 }
 
 int cmd_gateway_renew(const struct invocation *invocation)
@@ -123,26 +164,21 @@ int cmd_gateway_renew(const struct invocation *invocation)
     struct command_error error = {0};
     struct caller_folder folder;
     struct caller_file file;
-    json_t *grant = NULL;
+    json_t *row = NULL;
 
     if (!has_option(invocation, OPTION_ttl) && !has_option(invocation, OPTION_leases_max))
         return say_usage(invocation,
                          "say for how long, as in --ttl 90d, or give a new --leases-max");
-    if (caller_folder_find(invocation, &folder, &error) != APM_OK ||
-        caller_folder_read(&folder, invocation->args[0], CALLER_IN_FORCE, &file, &error) !=
-            APM_OK ||
-        capability_terms(invocation, &grant, &error) != APM_OK ||
-        add_subject(&folder, file.name, grant, &error) != APM_OK ||
-        add_old_terms(invocation, &file, grant, &error) != APM_OK ||
-        prune_former(invocation, &file, &error) != APM_OK) {
-        json_decref(grant);
-        return say_error(invocation, &error);
+    const bool is_read = caller_folder_find(invocation, &folder, &error) == APM_OK &&
+                         caller_folder_read(&folder, invocation->args[0], CALLER_IN_FORCE, &file,
+                                            &error) == APM_OK &&
+                         read_capability(&folder, &file, &row, &error) == APM_OK;
+    const int code = is_read ? renew(&folder, &file, row) : say_error(invocation, &error);
+    json_decref(row);
+    if (code == 0 && say_is_json(invocation)) {
+        json_t *json = credential_describe(&file);
+        output_json(json);
+        json_decref(json);
     }
-    const bool has_quota = json_u64(grant, "leases_max") != 0;
-    int code = caller_folder_renew(&folder, &file, grant);
-    if (code == 0)
-        report(invocation, &file);
-    if (code == 0 && has_quota && !say_is_json(invocation))
-        note_fresh_quota(&file);
     return code;
 }

@@ -236,7 +236,7 @@ struct submission {
     const char *type, *space;
     json_t *payload;    /* consumed */
     int exit_code;      /* of the failure, which has been reported */
-    const char *caller; /* the name of a grant's subject; NULL for a revocation */
+    const char *caller; /* the name of a grant's subject; otherwise NULL */
 };
 
 static enum apm_err send_event(const struct caller_folder *folder,
@@ -418,6 +418,14 @@ static int revoke_capability(const struct caller_folder *folder, const char *spa
 
     if (has_option(folder->invocation, OPTION_release_leases))
         (void)json_object_set_new(submission.payload, "release_leases", json_integer(1));
+    return submit(folder, &submission) == VERDICT_DONE ? 0 : submission.exit_code;
+}
+
+int caller_folder_amend(const struct caller_folder *folder, const struct caller_file *file,
+                        json_t *amendment)
+{
+    struct submission submission = {"CapabilityAmended", file->space, amendment, 0, NULL};
+
     return submit(folder, &submission) == VERDICT_DONE ? 0 : submission.exit_code;
 }
 

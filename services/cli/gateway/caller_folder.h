@@ -47,6 +47,9 @@ WARN_UNUSED enum apm_err caller_folder_replace(const struct caller_folder *folde
  * capability's payload with its rights and limits, and is consumed. Reports a failure, and returns
  * the exit code. */
 int caller_folder_add(const struct caller_folder *folder, struct caller_file *file, json_t *grant);
+/* Likewise, for the payload of a CapabilityAmended. The folder stays as it is. */
+int caller_folder_amend(const struct caller_folder *folder, const struct caller_file *file,
+                        json_t *amendment);
 /* Likewise. `grant` lacks only its id, and the file has room for another former capability. */
 int caller_folder_renew(const struct caller_folder *folder, struct caller_file *file,
                         json_t *grant);

@@ -102,3 +102,35 @@ enum apm_err capability_payload(const struct invocation *invocation, json_t **re
     *ret_payload = payload;
     return APM_OK;
 }
+
+void capability_reset(json_t *payload, const char *field)
+{
+    if (json_object_get(payload, "reset") == NULL)
+        (void)json_object_set_new(payload, "reset", json_array());
+    json_t *fields = json_object_get(payload, "reset");
+    for (size_t i = 0; i < json_array_size(fields); i++)
+        if (strcmp(json_string_value(json_array_get(fields, i)), field) == 0)
+            return;
+    (void)json_array_append_new(fields, json_string(field));
+}
+
+enum apm_err capability_amendment(const struct invocation *invocation, const char *id,
+                                  json_t **ret_payload, struct command_error *ret_error)
+{
+    const char *prefix = parse_prefix(invocation);
+    json_t *payload = NULL;
+
+    if (capability_terms(invocation, &payload, ret_error) != APM_OK)
+        return ret_error->err;
+    (void)json_object_set_new(payload, "capability_id", json_string(id));
+    if (!has_option(invocation, OPTION_right))
+        (void)json_object_del(payload, "rights");
+    if (has_option(invocation, OPTION_ttl) && json_object_get(payload, "ttl_ms") == NULL)
+        capability_reset(payload, "expires_at_ms");
+    if (prefix != NULL && prefix[0] == 0)
+        capability_reset(payload, "resource_prefix");
+    else if (prefix != NULL)
+        (void)json_object_set_new(payload, "resource_prefix", json_string(prefix));
+    *ret_payload = payload;
+    return APM_OK;
+}

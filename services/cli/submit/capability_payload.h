@@ -1,5 +1,6 @@
 /*
- * capability_payload - the payload that `capability grant` and `delegate` share.
+ * capability_payload - the payloads of grants, delegations and amendments, from a command's
+ * options.
  */
 #ifndef APM2_CLI_CAPABILITY_PAYLOAD_H
 #define APM2_CLI_CAPABILITY_PAYLOAD_H
@@ -18,5 +19,13 @@ WARN_UNUSED enum apm_err capability_payload(const struct invocation *invocation,
 /* Only what --right, --ttl, --leases-max and --actors-max say. */
 WARN_UNUSED enum apm_err capability_terms(const struct invocation *invocation, json_t **ret_payload,
                                           struct command_error *ret_error);
+
+/* The payload of a CapabilityAmended for the capability `id`, with those options and --prefix. An
+ * empty prefix or a --ttl of zero resets that term. */
+WARN_UNUSED enum apm_err capability_amendment(const struct invocation *invocation, const char *id,
+                                              json_t **ret_payload,
+                                              struct command_error *ret_error);
+/* Lists this field in the payload's `reset`, once. */
+void capability_reset(json_t *payload, const char *field);
 
 #endif

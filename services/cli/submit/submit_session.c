@@ -219,6 +219,10 @@ static int report_rejected(const struct invocation *invocation, const char *type
         command_hint(&error, "choose another id; an ended capability keeps its id until its leases "
                              "are gone, which takes some blocks after --release-leases. In a joint "
                              "namespace, no other member can take an id of the form @MEMBER/NAME");
+    if (code == OUTCOME_CAPABILITY_NOT_OWNER && strcmp(type, "CapabilityAmended") == 0)
+        command_hint(&error,
+                     "only the holder of an ancestor can amend a capability; a member's own "
+                     "grant changes with the consortium's file");
     if (code == OUTCOME_CAPABILITY_NOT_SUBSET)
         command_hint(&error,
                      "one of your capabilities must cover --prefix, each --right and --ttl%s: apm2 "

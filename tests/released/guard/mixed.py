@@ -13,6 +13,7 @@ import subprocess
 from pathlib import Path
 
 import imported
+from amended import work_through_amendments
 from clusters import Cluster, DevCluster, RestoredCluster, psql
 from fixtures import releases, version_key
 from harness import ROOT, TODAY, Build, Report, Workspace, execute, expect, wait_until
@@ -326,6 +327,9 @@ def check_new_cluster(report, fixture):
             with report.check(f"{label}: the old command checks the schemas of genesis"):
                 listed = remote(cluster, release).ask("schema", "list")["schemas"]
                 expect("LeaseAwaited" in [row["type"] for row in listed], f"it lists {listed}")
+        if fixture.is_of_0_3:
+            with report.check(f"{label}: the old programs work through amendments"):
+                work_through_amendments(cluster, release)
         if fixture.name == "0.3.0":
             with report.check(f"{label}: the old command meets groups of approvers"):
                 meet_groups(cluster, release)

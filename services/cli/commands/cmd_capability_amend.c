@@ -1,0 +1,240 @@
+/* Changes the terms of a capability, after it has listed what a narrowing would take away. */
+#include <stdlib.h>
+
+#include "common/platform/json/event_json.h"
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
+#include "services/cli/approval/policy_warning.h"
+#include "services/cli/consortium/effects.h"
+#include "services/cli/line/confirm.h"
+#include "services/cli/line/parse_value.h"
+#include "services/cli/output/output_json.h"
+#include "services/cli/submit/capability_payload.h"
+#include "services/cli/submit/submit_session.h"
+
+/* The descendants that an amendment pays for at least, so that new logins do not make it fail. */
+#define DESCENDANTS_PAID_MIN 256u
+
+static const struct resettable {
+    const char *word, *field; /* of --reset, and of the payload */
+    enum option option;
+} terms[] = {
+    {"prefix", "resource_prefix", OPTION_prefix},
+    {"ttl", "expires_at_ms", OPTION_ttl},
+    {"leases-max", "leases_max", OPTION_leases_max},
+    {"actors-max", "actors_max", OPTION_actors_max},
+};
+
+static const struct resettable *find_term(const char *word)
+{
+    for (size_t i = 0; i < N_ELEMENTS(terms); i++)
+        if (text_eq(terms[i].word, word))
+            return &terms[i];
+    return NULL;
+}
+
+static enum apm_err read_resets(const struct invocation *invocation, json_t *payload,
+                                struct command_error *error)
+{
+    for (uint32_t i = 0; i < invocation->n_repeats; i++) {
+        const struct resettable *term = find_term(invocation->repeats[i].value);
+        if (invocation->repeats[i].option != OPTION_reset)
+            continue;
+        if (term == NULL)
+            return command_fail(error, APM_ERR_USAGE,
+                                "--reset %s: expected prefix, ttl, leases-max or actors-max",
+                                invocation->repeats[i].value);
+        if (has_option(invocation, term->option))
+            return command_fail(error, APM_ERR_USAGE, "give either --%s or --reset %s", term->word,
+                                term->word);
+        capability_reset(payload, term->field);
+    }
+    return APM_OK;
+}
+
+static enum apm_err read_payload(const struct invocation *invocation, json_t **ret_payload,
+                                 struct command_error *error)
+{
+    if (capability_amendment(invocation, invocation->args[0], ret_payload, error) != APM_OK ||
+        read_resets(invocation, *ret_payload, error) != APM_OK)
+        return error->err;
+    if (json_object_size(*ret_payload) > 1)
+        return APM_OK;
+    (void)command_fail(error, APM_ERR_USAGE,
+                       "say what is to change: --right, --prefix, --ttl, --leases-max, "
+                       "--actors-max or --reset");
+    command_hint(error, "apm2 help capability amend");
+    return APM_ERR_USAGE;
+}
+
+/* The capabilities for voting that lose something, as policy_warn_of_amendment takes them. */
+static json_t *list_voting(const struct forecast *forecast)
+{
+    json_t *voting = json_object();
+
+    for (size_t i = 0; i < forecast->snapshot->n_held; i++) {
+        const struct held *held = &forecast->snapshot->held[i];
+        const struct outlook *outlook = &forecast->outlooks[i];
+        if (outlook->fit == TERMS_FIT ||
+            !policy_rights_are_for_voting(log_text(held->terms.rights)))
+            continue;
+        const bool still_votes = outlook->fit == TERMS_NARROWED &&
+                                 policy_rights_are_for_voting(rights_text(&outlook->terms.rights));
+        json_set(voting, held->id,
+                 still_votes ? json_stringn((const char *)outlook->terms.prefix.data,
+                                            outlook->terms.prefix.size)
+                             : json_null());
+    }
+    return voting;
+}
+
+/* Prints the effects, and asks at a terminal if there are any. */
+static enum apm_err show(const struct invocation *invocation, const struct forecast *forecast,
+                         struct command_error *error)
+{
+    const bool is_dry = has_option(invocation, OPTION_dry_run);
+    json_t *report = json_object(), *voting = list_voting(forecast);
+
+    effects_add(report, forecast, NULL);
+    const size_t n = say_is_json(invocation) ? 0 : effects_print(report);
+    if (is_dry && say_is_json(invocation))
+        output_json(report);
+    else if (is_dry)
+        (void)printf("%s; nothing was changed\n",
+                     n > 0 ? "\nthat is what the amendment would do"
+                           : "no descendant or lease would lose anything");
+    else if (n > 0)
+        (void)printf("\n");
+    (void)fflush(stdout);
+    policy_warn_of_amendment(invocation, voting);
+    const bool asks = !is_dry && n + json_object_size(voting) > 0 && confirm_has_person(invocation);
+    json_decref(report);
+    json_decref(voting);
+    return asks ? confirm(invocation, "Running work may notice this amendment", error) : APM_OK;
+}
+
+static enum apm_err refuse(enum outcome outcome, const char *id, struct command_error *error)
+{
+    (void)command_fail(error, APM_ERR_REJECTED, "%s: %s: %s", outcome_name((uint8_t)outcome), id,
+                       outcome_text((uint8_t)outcome));
+    command_hint(error, "apm2 capability list");
+    return APM_ERR_REJECTED;
+}
+
+/* Makes the checks of execution that need no signer, so that a dry run tells the truth. */
+static enum apm_err predict(struct forecast *forecast,
+                            const struct payload_CapabilityAmended *asked, const struct held *held,
+                            struct command_error *error)
+{
+    const struct held *parent = snapshot_find(forecast->snapshot, held->parent);
+
+    if (parent == NULL)
+        return command_fail(error, APM_ERR_REJECTED,
+                            "CAPABILITY_NOT_OWNER: %s is a root, which cannot be amended",
+                            held->id);
+    const struct capability_terms *limit = &forecast_of(forecast, parent)->terms;
+    struct capability_terms amended = forecast_of(forecast, held)->terms;
+    if (!capability_terms_amend(&amended, asked, limit, clock_wall_ms()))
+        return command_fail(error, APM_ERR_USAGE, "--right: expected names like lease/issue");
+    if (!capability_terms_cover(limit, &amended)) {
+        (void)command_fail(error, APM_ERR_REJECTED,
+                           "CAPABILITY_NOT_SUBSET: the parent %s allows only %s below \"%s\"%s",
+                           parent->id, parent->terms.rights, parent->terms.prefix,
+                           parent->expires_ms != 0 ? ", and it expires" : "");
+        command_hint(error,
+                     "have the parent amended first; `apm2 capability list` shows its terms");
+        return APM_ERR_REJECTED;
+    }
+    forecast_amend(forecast, held, &amended, asked->descendants_max);
+    if (forecast_of(forecast, held)->ends_all_below) {
+        (void)refuse(OUTCOME_CAPABILITY_TOO_MANY, held->id, error);
+        command_hint(error, "revoke some of its %llu descendants first, until %llu are left",
+                     (unsigned long long)held->n_below, (unsigned long long)asked->descendants_max);
+        return APM_ERR_REJECTED;
+    }
+    forecast_finish(forecast);
+    return APM_OK;
+}
+
+static bool any_schema(const void *context, enum event_type type, struct hash *ret_digest)
+{
+    (void)context, (void)type;
+    *ret_digest = (struct hash){{0}};
+    return true;
+}
+
+/* The result borrows from `draft`. */
+static enum apm_err decode(json_t *payload, struct event_draft *draft,
+                           union event_payload *ret_asked, struct command_error *error)
+{
+    char *line = json_into_text(
+        json_pack("{s:s, s:O}", "type", "CapabilityAmended", "payload", payload), JSON_COMPACT);
+    struct error_detail detail = {""};
+    const enum apm_err err = event_json_parse(
+        log_text(line), &(struct event_json_context){.schema_of = any_schema}, draft, &detail);
+    struct wire_event record;
+
+    free(line);
+    if (err != APM_OK)
+        return command_fail(error, err, "%s", detail.text);
+    MUST(wire_decode_as(WIRE_event, span_of(draft->bytes, draft->size), &record) == WIRE_OK &&
+         event_payload_decode(draft->type, record.payload, ret_asked).verdict == PAYLOAD_OK);
+    return APM_OK;
+}
+
+/* Completes the payload. */
+static enum apm_err prepare(const struct invocation *invocation, const struct snapshot *snapshot,
+                            json_t *payload, struct command_error *error)
+{
+    const struct held *held = snapshot_find(snapshot, invocation->args[0]);
+
+    if (snapshot->rules < RULES_AMENDMENTS) {
+        (void)command_fail(
+            error, APM_ERR_REJECTED,
+            "an amendment needs version %u of the rules, but version %llu is in force",
+            RULES_AMENDMENTS, (unsigned long long)snapshot->rules);
+        command_hint(error,
+                     "grant the key a second capability, or upgrade the validators and run: "
+                     "apm2 governance set-parameter rules_version=%u",
+                     RULES_AMENDMENTS);
+        return APM_ERR_REJECTED;
+    }
+    if (held == NULL || !held->is_live)
+        return held == NULL
+                   ? refuse(OUTCOME_CAPABILITY_NOT_FOUND, invocation->args[0], error)
+                   : command_fail(error, APM_ERR_REJECTED,
+                                  "%s has ended, and cannot be amended; grant it again", held->id);
+    json_set_u64(
+        payload, "descendants_max",
+        forecast_descendants_max(held->n_below, DESCENDANTS_PAID_MIN, snapshot->block_cost_max));
+    struct event_draft *draft = mem_new(1, sizeof(*draft));
+    struct forecast forecast = forecast_begin(snapshot);
+    union event_payload asked;
+    if (decode(payload, draft, &asked, error) == APM_OK &&
+        predict(&forecast, &asked.CapabilityAmended, held, error) == APM_OK)
+        (void)show(invocation, &forecast, error);
+    forecast_release(&forecast);
+    free(draft);
+    return error->err;
+}
+
+int cmd_capability_amend(const struct invocation *invocation)
+{
+    const char *space = invocation->option[OPTION_namespace];
+    struct command_error error = {0};
+    struct snapshot snapshot = {0};
+    json_t *payload = NULL;
+
+    if (read_payload(invocation, &payload, &error) == APM_OK &&
+        snapshot_read(invocation, space != NULL ? space : NAMESPACE_KERNEL, SNAPSHOT_WORK,
+                      &snapshot, &error) == APM_OK)
+        (void)prepare(invocation, &snapshot, payload, &error);
+    snapshot_release(&snapshot);
+    if (error.err == APM_OK && !has_option(invocation, OPTION_dry_run))
+        return submit_one_event(invocation, "CapabilityAmended", payload);
+    json_decref(payload);
+    return say_error(invocation, &error);
+}
