@@ -56,7 +56,11 @@ join=(apm2 consensus add-validator --id n5 --address "$E2E_NET.5" --key-file
 cd "$WORK" || fail "no directory"
 "${join[@]}" >"$WORK/join" 2>&1
 [[ $? == 2 && -s recovery.json ]] || fail "add-validator without a quorum: $(<"$WORK/join")"
+[[ $(jq ".signatures | any" recovery.json) == false ]] || fail "a recovery was signed unasked"
 mv recovery.json prepared.json
+
+apm2 consensus transfer-leadership --timeout 1s >"$WORK/transfer" 2>&1 && fail "leadership moved"
+grep -q 'no quorum' "$WORK/transfer" || fail "a transfer names no cause: $(<"$WORK/transfer")"
 
 # ---- too few signatures ----
 

@@ -75,6 +75,13 @@ static enum apm_err give_up(const struct transfer *transfer, const json_t *statu
 {
     const char *leader = json_text(status, "leader_id"), *to = transfer->to;
 
+    if (json_is_false(json_object_get(status, "quorum_met"))) {
+        (void)command_fail(
+            error, APM_ERR_TIMED_OUT,
+            "leadership did not move in time, because no quorum of the validators works");
+        command_hint(error, "bring back those that are missing: apm2 consensus status");
+        return error->err;
+    }
     (void)command_fail(error, APM_ERR_TIMED_OUT, "leadership did not move in time");
     command_hint(error, "on the leader: apm2 --node %s consensus transfer-leadership%s%s", leader,
                  to != NULL ? " --to " : "", to != NULL ? to : "");

@@ -180,6 +180,8 @@ enum apm_err survivors_hold(const struct invocation *invocation, struct recovery
 
 #define PREPARED_FILE "recovery.json"
 
+/* The file is left unsigned. A signed recovery lets its validators split off until it expires, and
+ * the keys of --approve-with were given for another change. */
 static enum apm_err prepare(const struct invocation *invocation, struct command_error *error)
 {
     struct error_detail detail = {""};
@@ -188,8 +190,6 @@ static enum apm_err prepare(const struct invocation *invocation, struct command_
 
     bare.option[OPTION_ttl] = NULL; /* it is about the change */
     enum apm_err err = survivors_plan(&bare, &plan, error);
-    if (err == APM_OK)
-        err = recovery_approve_with(invocation, plan, error);
     if (err == APM_OK && recovery_write(plan, PREPARED_FILE, &detail) != APM_OK)
         err = command_fail(error, APM_ERR_IO, "%s", detail.text);
     if (err == APM_OK)
@@ -215,7 +215,8 @@ enum apm_err survivors_need_quorum(const struct invocation *invocation,
     (void)command_fail(ret_error, APM_ERR_UNHEALTHY,
                        "no quorum of the validators works, so nobody can join. If those that are "
                        "missing only need to be started, start them. If they are lost for good, T0 "
-                       "has to recover the cluster first: " PREPARED_FILE " is prepared");
+                       "has to recover the cluster first: " PREPARED_FILE
+                       " is prepared, and not signed");
     command_hint(ret_error, "apm2 governance show " PREPARED_FILE
                             "; once it is in force, repeat this command");
     return APM_ERR_UNHEALTHY;

@@ -19,7 +19,7 @@ WARN_UNUSED enum apm_err survivors_hold(const struct invocation *invocation,
                                         struct command_error *ret_error);
 
 /* For a change that cannot be decided any more: prepares the recovery that has to come first, in a
- * new file, signed with the keys of --approve-with. APM_OK if there is a quorum; UNHEALTHY says
+ * new file without signatures. APM_OK if there is a quorum; UNHEALTHY says
  * what to do. */
 WARN_UNUSED enum apm_err survivors_need_quorum(const struct invocation *invocation,
                                                struct command_error *ret_error);
