@@ -120,7 +120,7 @@ function check_static(text) {
     if (FILENAME == "common/platform/signature/sig_check.c")
         return
     # A process has one environment, one set of inherited pipes and one ssh-agent.
-    if (FILENAME ~ /\/(keys\/ssh_agent|line\/key_source|cluster\/session_key)\.c$/)
+    if (FILENAME ~ /\/(keys\/ssh_agent|line\/key_source|line\/say|cluster\/session_key)\.c$/)
         return
     # Sessions that know nothing of one another find their common engine there.
     if (FILENAME ~ /^services\/libapm2\/(engine\/engine_pool|base\/process_id)\.c$/)

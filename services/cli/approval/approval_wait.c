@@ -46,7 +46,10 @@ static void say(struct waiter *waiter, const char *line)
     if (say_is_json(waiter->invocation) || strcmp(line, waiter->said) == 0)
         return;
     (void)snprintf(waiter->said, sizeof(waiter->said), "%s", line);
-    say_progress("apm2: %s", line);
+    if (say_has_progress())
+        say_progress("apm2: %s", line);
+    else /* a log gets each vote */
+        (void)fprintf(stderr, "apm2: %s\n", line);
 }
 
 static void end_line(struct waiter *waiter)

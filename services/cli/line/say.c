@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/platform/os/clock.h"
 #include "common/pure/base/one_line.h"
+#include "services/cli/line/progress_pace.h"
 #include "services/cli/line/terminal.h"
 
 enum apm_err command_fail(struct command_error *error, enum apm_err err, const char *format, ...)
@@ -241,14 +243,17 @@ int say_usage(const struct invocation *invocation, const char *format, ...)
 
 void say_progress(const char *format, ...)
 {
+    static struct progress_pace pace; /* a process has one standard error */
     bool is_terminal = say_has_progress();
-    char line[512];
+    char line[PROGRESS_LINE_BYTES];
     va_list args;
     va_start(args, format);
     (void)vsnprintf(line, sizeof(line), format, args);
     va_end(args);
     if (is_terminal)
         terminal_begin_line();
+    else if (!progress_pace_admits(&pace, line, clock_mono_ms()))
+        return;
     (void)fprintf(stderr, "%s%s", line, is_terminal ? "" : "\n");
     (void)fflush(stderr);
 }

@@ -49,8 +49,9 @@ bool say_is_json(const struct invocation *invocation);
 bool say_has_colour(const struct invocation *invocation);
 bool say_has_progress(void);
 
-/* One line of progress on stderr: replaces the last on a terminal, appends otherwise.
- * say_progress_end leaves the last line standing. */
+/* One line of progress on stderr: replaces the last on a terminal. Elsewhere it is appended, but
+ * left out if it adds little to the last (progress_pace.h). say_progress_end leaves the last line
+ * standing. */
 void say_progress(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void say_progress_end(void);
 
