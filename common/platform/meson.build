@@ -63,7 +63,7 @@ node_platform_sources = files(
   'service/program.c', 'service/service.c', 'service/service_flags.c', 'service/service_health.c',
   'service/cluster_files.c', 'service/observation_json.c',
   'governance/board.c', 'governance/board_load.c', 'governance/change.c', 'governance/notices.c',
-  'governance/acts.c', 'governance/proposal.c',
+  'governance/acts.c', 'governance/proposal.c', 'governance/void_list.c',
 )
 kernel_schemas = files(
   '../../schemas/kernel/CapabilityDelegated.json', '../../schemas/kernel/CapabilityGranted.json',
@@ -85,6 +85,7 @@ kernel_schemas = files(
   '../../schemas/kernel/ObservationsAnchored.json',
   '../../schemas/kernel/SchemaApproved.json', '../../schemas/kernel/SchemaRegistered.json',
   '../../schemas/kernel/ToolDecided.json',
+  '../../schemas/kernel/ProposalVoided.json',
   '../../schemas/kernel/RootActsApproved.json',
   '../../schemas/kernel/MemberAssigned.json',
   '../../schemas/kernel/KeyEnrolled.json',

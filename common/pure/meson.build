@@ -23,7 +23,7 @@ pure_sources = files(
   'observe/merge_upkeep.c', 'observe/register.c', 'observe/removal.c', 'observe/sum.c',
   'observe/report.c', 'observe/pending.c', 'observe/space_set.c', 'observe/witness.c',
   'governance/electorate.c', 'governance/headcount.c', 'governance/limit.c', 'governance/parameter.c',
-  'governance/room.c', 'governance/rules.c',
+  'governance/binding.c', 'governance/room.c', 'governance/rules.c',
   'fetch/block_fetch.c', 'fetch/history.c', 'fetch/planner.c', 'fetch/sources.c', 'fetch/state_fetch.c', 'fetch/state_survey.c', 'fetch/strikes.c',
   'ledger/anchor.c', 'ledger/backup_fate.c', 'ledger/prune_goal.c',
   'health/growth.c', 'health/reasons.c', 'health/remedy.c', 'health/verdict.c', 'health/verdict_catch_up.c', 'health/verdict_validators.c',

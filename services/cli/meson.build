@@ -23,7 +23,7 @@ cli_sources = files(
   'governance/pausing.c', 'governance/recovery.c', 'governance/recovery_file.c', 'governance/replacement.c',
   'governance/roll_call.c', 'governance/roll_check.c', 'governance/standing.c', 'governance/survivors_submit.c',
   'governance/removal.c', 'governance/survey.c', 'governance/survivors.c', 'governance/take_up.c', 'governance/token.c',
-  'governance/validator_rows.c',
+  'governance/validator_rows.c', 'governance/voiding.c',
   'governance/rewind.c', 'commands/cmd_governance_rewind_time.c',
   'commands/cmd_consensus_accept_clock.c', 'doctor/doctor_block_time.c',
   'host/host_database.c', 'host/host_setup.c', 'host/host_start.c', 'host/host_upgrade.c',

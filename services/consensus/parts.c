@@ -35,12 +35,21 @@ static void connect_server(struct node *node, struct server *server)
     server->peers = &node->peers;
 }
 
+static bool is_void(void *context, const struct hash *proposal)
+{
+    const struct node *node = context;
+
+    return authority_is_void(replica_authority_now(node->replica), proposal);
+}
+
 static void connect_ignored(struct node *node, struct ignored *ignored)
 {
     ignored->env = node->env;
     ignored->roster = &node->roster;
     ignored->driver = &node->driver;
     ignored->peers = &node->peers;
+    ignored->is_void = is_void;
+    ignored->context = node;
 }
 
 static void connect_misbehaviour(struct node *node, struct misbehaviour *misbehaviour)

@@ -383,6 +383,8 @@ PRICE_OF_CHANGE(NamespaceRootReplaced, "kernel", NOT_APPROVED, text("kernel"), t
                 actor_key(1), authority_root_changes(world->authority, text("kernel")) + 1,
                 UNAPPROVED(world))
 
+PRICE_OF_CHANGE(ProposalVoided, "kernel", NOT_APPROVED, {{1}}, UNAPPROVED(world))
+
 PRICE_OF_CHANGE(ObservationsAnchored, "kernel", NOT_APPROVED, .number = 1, .time_ms = 1,
                 .state = {{1}}, .manifest = {{1}}, .cut = span_of(card, sizeof(card)),
                 .signatures = approved_by_validators(n_validators / 2))

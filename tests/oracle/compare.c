@@ -241,6 +241,9 @@ const char *compare_state(const struct model *model, const void *context)
 {
     const struct authority *authority = context;
 
+    EACH (voided, model->voids)
+        EXPECT_EQUAL(span_of_text("a void"), authority_is_void(authority, &voided->id),
+                     model_is_void(model, &voided->id));
     EACH (space, model->spaces) {
         const uint32_t i = INDEX(model->spaces, space);
         EXPECT_EQUAL(space->name, authority_has_space(authority, space->name), true);

@@ -2,6 +2,7 @@
 oracle = static_library('oracle',
   'model/amendments.c', 'draw/amendments.c',
   'model/attempt.c', 'model/block.c', 'model/capabilities.c', 'model/describe.c',
+  'model/voids.c',
   'model/governance.c', 'model/keys.c', 'model/lease_ends.c', 'model/leases.c', 'model/objects.c',
   'model/queues.c', 'model/rights.c', 'model/room.c', 'model/rows.c', 'model/seats.c',
   'model/steps.c', 'model/transactions.c', 'model/types.c', 'model/votes.c',

@@ -197,7 +197,7 @@ static const char *compare_forecast(const struct trial *trial, const struct tria
     if (said.of_admission != OUTCOME_APPLIED || is_malformed)
         EXPECT_EQUAL(first->type, said.of_admission, due);
     else if ((due == OUTCOME_APPLIED && !is_stricter) || type == EVENT_RootActsApproved ||
-             (due == OUTCOME_NO_RIGHT && !names_capability))
+             type == EVENT_ProposalVoided || (due == OUTCOME_NO_RIGHT && !names_capability))
         EXPECT_EQUAL(first->type, said.of_rights, due);
     else if (due == OUTCOME_VOTE_NOT_APPROVER || due == OUTCOME_VOTE_REVOKED ||
              due == OUTCOME_NAME_NOT_ALLOWED)

@@ -8,8 +8,10 @@ void board_destroy(struct board **board)
 {
     for (uint32_t i = 0; *board != NULL && i < (*board)->n; i++)
         proposal_destroy(&(*board)->list[i].proposal);
-    if (*board != NULL)
+    if (*board != NULL) {
         json_decref((*board)->withdrawals);
+        json_decref((*board)->voids);
+    }
     free(*board);
     *board = NULL;
 }
@@ -59,17 +61,50 @@ bool board_is_over(const struct board *board, const struct proposal *proposal)
     return change_kind_of(proposal)->is_over(board, proposal);
 }
 
+bool board_is_joining(const struct board *board, const struct proposal *proposal)
+{
+    struct card card;
+
+    return change_kind_of(proposal)->seat == CHANGE_SEAT_ADDED &&
+           proposal_card(proposal, &card) == APM_OK && board_has_candidate(board, &card.instance);
+}
+
+static bool is_pending(const struct board *board, const struct proposal *proposal)
+{
+    return !board_is_over(board, proposal) && !board_is_joining(board, proposal) &&
+           electors_now_ms(&board->electors) < proposal->expires_at_ms;
+}
+
+uint8_t board_void_cause(const struct board *board, const struct proposal *proposal)
+{
+    if (!is_pending(board, proposal))
+        return OUTCOME_APPLIED;
+    if (void_list_has(board->voids, &proposal->content))
+        return OUTCOME_PROPOSAL_VOID;
+    return proposal_support(proposal).validators_needed == 0 &&
+                   void_list_has_binding(board->voids, proposal->expires_at_ms)
+               ? OUTCOME_ROOT_SET_REPLACED
+               : OUTCOME_APPLIED;
+}
+
+void board_judge(const struct board *board, struct proposal *proposal)
+{
+    proposal->void_cause = board_void_cause(board, proposal);
+    proposal->is_t0_replaced =
+        is_pending(board, proposal) && void_list_has_binding(board->voids, proposal->expires_at_ms);
+}
+
 enum proposal_state board_state(const struct board *board, const struct notice *notice)
 {
     const struct proposal *proposal = notice->proposal;
     struct support support = proposal_support(proposal);
-    struct card card;
 
     if (board_is_over(board, proposal))
         return PROPOSAL_OVER;
-    if (change_kind_of(proposal)->seat == CHANGE_SEAT_ADDED &&
-        proposal_card(proposal, &card) == APM_OK && board_has_candidate(board, &card.instance))
+    if (board_is_joining(board, proposal))
         return PROPOSAL_JOINING;
+    if (proposal->void_cause != OUTCOME_APPLIED)
+        return PROPOSAL_VOID;
     if (notice->is_withdrawn)
         return PROPOSAL_WITHDRAWN;
     if (electors_now_ms(&board->electors) >= proposal->expires_at_ms)
@@ -132,6 +167,14 @@ static bool is_open_for(const struct notice *notice, const struct proposal *want
            !removes(wanted, notice->author);
 }
 
+static bool can_stand_for(const struct board *board, const struct proposal *other,
+                          const struct proposal *wanted)
+{
+    return other->event.type == wanted->event.type && other->void_cause == OUTCOME_APPLIED &&
+           !other->is_t0_replaced &&
+           (board->voids == NULL || proposal_is_bound(other) || !proposal_is_bound(wanted));
+}
+
 struct proposal *board_find_alike(const struct board *board, const struct proposal *proposal)
 {
     json_t *wanted = change_json(proposal);
@@ -139,7 +182,7 @@ struct proposal *board_find_alike(const struct board *board, const struct propos
 
     for (uint32_t i = 0; i < board->n; i++) {
         struct proposal *other = board->list[i].proposal;
-        if (other->event.type != proposal->event.type || !is_open_for(&board->list[i], proposal))
+        if (!can_stand_for(board, other, proposal) || !is_open_for(&board->list[i], proposal))
             continue;
         json_t *change = change_json(other);
         found = json_equal(change, wanted) ? other : found;

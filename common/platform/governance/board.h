@@ -9,6 +9,7 @@
 #define APM2_BOARD_H
 
 #include "common/platform/governance/proposal.h"
+#include "common/platform/governance/void_list.h"
 #include "common/platform/service/observation_client.h"
 #include "common/pure/ledger/ledger.h"
 
@@ -29,6 +30,7 @@ struct board {
     char spaces[NAMESPACES_MAX][ID_BYTES_MAX + 1];
     uint64_t n_root_changes[NAMESPACES_MAX]; /* in each of them */
     json_t *withdrawals;                     /* a set, for notices.c; NULL: empty */
+    json_t *voids;                           /* see void_list.h */
     uint32_t n;
     struct notice {
         struct proposal *proposal;
@@ -54,11 +56,19 @@ bool board_has_candidate(const struct board *board, const struct hash *instance)
 
 /* Has the change been made, or another in its place? It takes no effect any more. */
 bool board_is_over(const struct board *board, const struct proposal *proposal);
+/* Has it made a candidate, which is still to take its place? */
+bool board_is_joining(const struct board *board, const struct proposal *proposal);
+
+/* PROPOSAL_VOID or ROOT_SET_REPLACED if T0 has taken it back before it took effect, or else
+ * APPLIED. */
+uint8_t board_void_cause(const struct board *board, const struct proposal *proposal);
+/* Sets the members of a proposal that only a node knows. */
+void board_judge(const struct board *board, struct proposal *proposal);
 
 enum proposal_state {
     PROPOSAL_OPEN,
     PROPOSAL_APPROVED, /* by all who must, but nobody has brought it to the cluster */
-    PROPOSAL_VOID,     /* likewise, and the cluster would refuse it: see the notice's refusal */
+    PROPOSAL_VOID,     /* the cluster would refuse it: see the notice's refusal */
     PROPOSAL_JOINING,  /* a candidate, which has to catch up */
     PROPOSAL_OVER,
     PROPOSAL_WITHDRAWN,
@@ -68,7 +78,7 @@ enum proposal_state board_state(const struct board *board, const struct notice *
 /* "open" */
 const char *proposal_state_text(const struct board *board, const struct notice *notice);
 
-/* Approved, and not in force. */
+/* Approved or void, and not in force. */
 static inline bool board_is_stuck(const struct board *board, const struct notice *notice)
 {
     enum proposal_state state = board_state(board, notice);
@@ -80,7 +90,7 @@ const struct notice *board_that_brings(const struct board *board, const struct c
 
 /* The same change, proposed earlier and open for half to twice as long as this one; NULL: none.
  * Whoever repeats a command goes on with it. Never a validator's proposal of its own removal: it
- * could withdraw it. */
+ * could withdraw it. Never an unbound proposal in place of a bound one. */
 struct proposal *board_find_alike(const struct board *board, const struct proposal *proposal);
 
 #endif

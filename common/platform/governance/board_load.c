@@ -58,6 +58,7 @@ static enum apm_err read_validators(const struct board_source *source, struct bo
         return err;
     const json_t *rows = json_object_get(body, "validators");
     board->n_parameter_changes = json_u64(body, "parameter_changes");
+    board->voids = json_incref(json_object_get(body, "voids"));
     electors->block_time_ms = read_block_time(body);
     if (!proposal_read_t0(json_object_get(body, "t0"), &electors->t0))
         err = explain(detail, APM_ERR_FAILED, "the node does not say who the T0 keys are");

@@ -153,6 +153,19 @@ static bool are_acts_over(const struct board *board, const struct proposal *prop
     return asked->number <= board_root_changes(board, asked->name);
 }
 
+/* ---- voids ---- */
+
+static void describe_void(const struct proposal *proposal, char out[CHANGE_TEXT_BYTES])
+{
+    (void)snprintf(out, CHANGE_TEXT_BYTES, "void the proposal %s",
+                   hash_to_text(&proposal->payload.ProposalVoided.proposal).text);
+}
+
+static bool is_void_over(const struct board *board, const struct proposal *proposal)
+{
+    return void_list_has(board->voids, &proposal->payload.ProposalVoided.proposal);
+}
+
 /* ---- the table ---- */
 
 #define AT(field) offsetof(union event_payload, field)
@@ -184,6 +197,7 @@ static const struct change_kind kinds[] = {
     [EVENT_NamespaceCreated] = {.describe = describe_namespace, .is_over = is_namespace_over},
     [EVENT_NamespaceRootReplaced] = {.describe = describe_root, .is_over = is_root_over},
     [EVENT_RootActsApproved] = {.describe = describe_acts, .is_over = are_acts_over},
+    [EVENT_ProposalVoided] = {.describe = describe_void, .is_over = is_void_over},
 };
 
 const struct change_kind *change_kind_of(const struct proposal *proposal)

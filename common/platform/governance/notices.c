@@ -2,6 +2,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/event/outcome.h"
 
 #define MEMORY_MS 604800000u /* a week */
 #define WITHDRAWAL_NAME_BYTES (sizeof(struct hash_text) + ID_BYTES_MAX)
@@ -16,6 +17,7 @@ static void remove_notice(struct board *board, uint32_t at)
 static bool is_finished(const struct board *board, const struct notice *notice, uint64_t now_ms)
 {
     return notice->is_withdrawn || now_ms >= notice->proposal->expires_at_ms ||
+           notice->proposal->void_cause != OUTCOME_APPLIED ||
            board_is_over(board, notice->proposal);
 }
 
@@ -70,6 +72,8 @@ static struct notice *add_notice(struct board *board, const struct proposal *cop
     if (!notices_have_room(board, json_text(record, "author"), now_ms) ||
         proposal_again(copy, &board->electors, &notice.proposal, &ignored) != APM_OK)
         return NULL;
+    board_judge(board, notice.proposal);
+    notice.refusal = notice.proposal->void_cause;
     (void)snprintf(notice.author, sizeof(notice.author), "%s", json_text(record, "author"));
     name_withdrawal(&copy->content, notice.author, name);
     notice.is_withdrawn = json_flag(board->withdrawals, name);

@@ -11,6 +11,7 @@
 #include "common/pure/governance/parameter.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
+#include "common/pure/governance/binding.h"
 #include "common/pure/governance/notice.h"
 
 static void append_new(json_t *array, json_t *value)
@@ -376,9 +377,20 @@ struct support proposal_support(const struct proposal *proposal)
         &proposal->electors.t0,          proposal->electors.validators,
         proposal->electors.n_validators, proposal->next.n > 0 ? &proposal->next : NULL,
         proposal_rules(proposal) > 0,    proposal_is_rewind(proposal)};
+    struct support support =
+        electorate_count(&electorate, proposal->event.type, approvals_bytes(&proposal->approvals));
 
-    return electorate_count(&electorate, proposal->event.type,
-                            approvals_bytes(&proposal->approvals));
+    if (proposal->is_t0_replaced)
+        support.t0 = 0;
+    return support;
+}
+
+bool proposal_is_bound(const struct proposal *proposal)
+{
+    const struct binding binding = {t0_digest(&proposal->electors.t0),
+                                    electors_now_ms(&proposal->electors)};
+
+    return binding_holds(&binding, proposal->expires_at_ms);
 }
 
 bool proposal_is_signed_by(const struct proposal *proposal, const struct key *key)

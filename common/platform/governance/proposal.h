@@ -38,6 +38,10 @@ struct proposal {
     struct electors electors;
     struct t0_set next;         /* T0 keys that it names, and that have to approve it, too; n = 0 */
     struct approvals approvals; /* each verified, and by one of the electors or of `next` */
+
+    /* Only a node knows these (board_judge). */
+    bool is_t0_replaced; /* it is bound to former T0 keys, so T0's approvals do not count */
+    uint8_t void_cause;  /* the outcome that no approval can change; APPLIED: none is known */
 };
 
 /* {type, payload}: consumed. BAD_INPUT with the field. */
@@ -83,6 +87,8 @@ bool proposal_read_t0(const json_t *json, struct t0_set *ret_t0);
 struct support proposal_support(const struct proposal *proposal);
 /* The version of the rules that it puts in force; 0: it is about something else. */
 uint64_t proposal_rules(const struct proposal *proposal);
+/* Is it bound to the T0 keys and threshold of its electors (governance/binding.h)? */
+bool proposal_is_bound(const struct proposal *proposal);
 /* Does it bring block time back? */
 bool proposal_is_rewind(const struct proposal *proposal);
 /* Does it make this key a T0 key, which it is not now? */

@@ -106,7 +106,8 @@
 #define RULES_MEMBER_OBJECTS 6u
 /* From these rules on the versions of types take room only while they are needed. */
 #define RULES_ENDLESS_VERSIONS 6u
-/* From these rules on T0 can void a proposal, and a proposal can be bound to the T0 keys. */
+/* From these rules on T0 can void a proposal, and a proposal can be bound to the T0 keys
+ * (authority/governance/voids.h). */
 #define RULES_VOIDING 6u
 
 extern const uint64_t rules_known;

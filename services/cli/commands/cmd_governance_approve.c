@@ -56,6 +56,8 @@ int cmd_governance_approve(const struct invocation *invocation)
     enum apm_err err = board_read(invocation, &board, &error);
     if (err == APM_OK)
         err = board_find(board, invocation->args[0], &notice, &error);
+    if (err == APM_OK)
+        err = decide_check_void(notice->proposal, &error);
     if (err == APM_OK && notice->is_withdrawn)
         err = command_fail(&error, APM_ERR_REJECTED, "%s has withdrawn this proposal",
                            notice->author);

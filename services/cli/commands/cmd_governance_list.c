@@ -1,4 +1,6 @@
+#include "common/platform/json/json_field.h"
 #include "common/pure/base/hash.h"
+#include "common/pure/event/outcome.h"
 #include "services/cli/governance/board_client.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/output/output_json.h"
@@ -21,11 +23,25 @@ static void print_json(const struct board *board)
         (void)json_array_append_new(all, one);
     }
     json_t *body = json_pack("{s:o}", "proposals", all);
+    if (board->voids != NULL)
+        (void)json_object_set(body, "voided", json_object_get(board->voids, "proposals"));
     output_json(body);
     json_decref(body);
 }
 
-static void print_table(const struct board *board)
+/* Such as those that have only travelled as files. */
+static void print_unknown_voids(struct board *board)
+{
+    const json_t *ids = json_object_get(board->voids, "proposals");
+    struct hash id;
+
+    for (size_t i = 0; i < json_array_size(ids); i++)
+        if (json_hex(json_array_get(ids, i), sizeof(id), id.b) && board_notice(board, &id) == NULL)
+            (void)printf("%.12s is void: %s\n", hash_to_text(&id).text,
+                         outcome_text(OUTCOME_PROPOSAL_VOID));
+}
+
+static void print_table(struct board *board)
 {
     static const char *const headers[] = {"ID", "STATE", "APPROVALS", "FROM", "CHANGE"};
     char id[13], support[CHANGE_TEXT_BYTES], change[CHANGE_TEXT_BYTES];
@@ -45,6 +61,7 @@ static void print_table(const struct board *board)
     for (uint32_t i = 0; i < board->n; i++)
         if (board_is_stuck(board, &board->list[i]))
             proposal_report_stuck(board->list[i].proposal, board->list[i].refusal);
+    print_unknown_voids(board);
 }
 
 int cmd_governance_list(const struct invocation *invocation)

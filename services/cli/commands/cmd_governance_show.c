@@ -4,7 +4,22 @@
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/recovery.h"
 
-/* A file is shown without asking anybody: it may be on a machine without a network. */
+/* Only a node of this host is asked, and it need not answer. */
+static void ask_if_void(const struct invocation *given, struct proposal *proposal)
+{
+    struct invocation invocation = *given;
+    struct command_error ignored = {0};
+    struct board *board = NULL;
+
+    if (!has_option(given, OPTION_timeout))
+        invocation.option[OPTION_timeout] = "2s";
+    if (board_is_here(given) && board_open(&invocation, &board, &ignored) == APM_OK &&
+        hash_eq(&board->chain, &proposal->chain))
+        board_judge(board, proposal);
+    board_destroy(&board);
+}
+
+/* A file is shown without a network too. */
 static int show_file(const struct invocation *invocation)
 {
     struct command_error error = {0};
@@ -18,6 +33,7 @@ static int show_file(const struct invocation *invocation)
         (void)command_fail(&error, err, "%s", detail.text);
         return say_error(invocation, &error);
     }
+    ask_if_void(invocation, proposal);
     proposal_report(invocation, proposal, invocation->args[0]);
     proposal_destroy(&proposal);
     return 0;

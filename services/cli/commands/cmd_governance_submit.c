@@ -4,10 +4,9 @@
 #include "services/cli/cluster/known_members.h"
 #include "services/cli/governance/acts_submit.h"
 #include "services/cli/governance/decide.h"
+#include "services/cli/governance/proposal_report.h"
 #include "services/cli/governance/survivors.h"
 #include "services/cli/submit/submit_session.h"
-
-#define OTHER_CLUSTER "the proposal is for another cluster: choose it with --cluster"
 
 /* Or the beginning of one; anything else is a file's name, if a mistyped one. */
 static bool is_id(const char *text)
@@ -22,12 +21,13 @@ static enum apm_err put_together(const struct board *board, const struct proposa
     struct error_detail detail = {""};
 
     if (!hash_eq(&file->chain, &board->chain))
-        return command_fail(error, APM_ERR_BAD_INPUT, OTHER_CLUSTER);
+        return command_fail(error, APM_ERR_BAD_INPUT, PROPOSAL_OF_OTHER_CLUSTER);
     enum apm_err err = proposal_check_time(file, electors_now_ms(&board->electors), &detail);
     if (err == APM_OK)
         err = proposal_again(file, &board->electors, ret_whole, &detail);
     if (err != APM_OK)
         return command_fail(error, err, "%s", detail.text);
+    board_judge(board, *ret_whole);
     proposal_merge(*ret_whole, file);
     for (uint32_t i = 0; i < board->n; i++)
         if (hash_eq(&board->list[i].proposal->content, &file->content))
@@ -45,7 +45,7 @@ static enum apm_err check_chain(const struct invocation *invocation, const struc
     if (err == APM_OK)
         err = known_members_read(&cluster, &known, error);
     if (err == APM_OK && !hash_eq(&file->chain, &known->genesis->chain))
-        err = command_fail(error, APM_ERR_BAD_INPUT, OTHER_CLUSTER);
+        err = command_fail(error, APM_ERR_BAD_INPUT, PROPOSAL_OF_OTHER_CLUSTER);
     known_members_destroy(&known);
     return err;
 }
@@ -69,18 +69,9 @@ static int submit_as_client(const struct invocation *invocation, const struct pr
         command_hint(&error, "apm2 governance show %s", invocation->args[0]);
         return say_error(invocation, &error);
     }
-    if (file->acts.n > 0)
+    if (acts_submit_takes(file))
         return acts_submit(invocation, file);
     return submit_one_event(invocation, event_info(file->event.type)->name, proposal_payload(file));
-}
-
-static bool is_client(const struct invocation *invocation)
-{
-    struct command_error ignored = {0};
-    struct cluster cluster;
-
-    return cluster_open(invocation, &cluster, &ignored) == APM_OK &&
-           cluster.nodes[0].run_dir[0] == 0;
 }
 
 static enum apm_err merge_copy(const char *path, struct proposal *first,
@@ -116,7 +107,8 @@ static int submit_file(const struct invocation *invocation, const char *path)
     for (uint32_t i = 1; err == APM_OK && i < invocation->n_args; i++)
         err = merge_copy(invocation->args[i], file, &error);
     /* A validator submits a new root itself, and needs no actor's key for that. */
-    if (err == APM_OK && is_client(invocation) && file->event.type != EVENT_NamespaceRootReplaced) {
+    if (err == APM_OK && !board_is_here(invocation) &&
+        file->event.type != EVENT_NamespaceRootReplaced) {
         int code = submit_as_client(invocation, file);
         proposal_destroy(&file);
         return code;
@@ -142,6 +134,8 @@ static int submit_known(const struct invocation *invocation, const char *id)
     enum apm_err err = board_read(invocation, &board, &error);
     if (err == APM_OK)
         err = board_find(board, id, &notice, &error);
+    if (err == APM_OK)
+        err = decide_check_void(notice->proposal, &error);
     if (err == APM_OK && board_state(board, notice) != PROPOSAL_APPROVED) {
         err = command_fail(&error, APM_ERR_REJECTED,
                            "only what is approved and not in force can be submitted");

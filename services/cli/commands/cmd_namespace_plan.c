@@ -1,4 +1,5 @@
 /* Compares a joint namespace with its file, shows the plan, and makes one proposal of it. */
+#include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/cost.h"
 #include "services/cli/cluster/known_members.h"
@@ -55,27 +56,29 @@ static enum apm_err check_size(const struct acts *acts, struct bundle_limits lim
     return APM_ERR_TOO_LARGE;
 }
 
-static enum apm_err make_proposal(const struct plan *plan, const struct genesis *genesis,
-                                  uint64_t ttl_ms, struct proposal **ret_proposal,
+static enum apm_err make_proposal(const struct invocation *invocation, const struct plan *plan,
+                                  const struct genesis *genesis, struct proposal **ret_proposal,
                                   struct command_error *error)
 {
     const struct snapshot *snapshot = plan->snapshot;
-    struct error_detail detail = {""};
 
     if (check_size(&plan->acts, genesis_bundle_limits(genesis), error) != APM_OK)
         return APM_ERR_TOO_LARGE;
     const struct hash acts = bundle_events_hash(plan->acts.events, plan->acts.n);
-    json_t *event =
-        json_pack("{s:s, s:{s:s, s:I, s:s, s:I}}", "type", "RootActsApproved", "payload", "name",
-                  snapshot->space, "number", (json_int_t)(snapshot->n_root_changes + 1), "acts",
-                  hash_to_text(&acts).text, "expires_at_ms",
-                  (json_int_t)(electors_now_ms(&snapshot->electors) + ttl_ms));
+    json_t *payload =
+        json_pack("{s:s, s:I, s:s}", "name", snapshot->space, "number",
+                  (json_int_t)(snapshot->n_root_changes + 1), "acts", hash_to_text(&acts).text);
+    struct board *board = mem_new(1, sizeof(*board)); /* a member's host sees no other proposals */
+    board->chain = genesis->chain;
+    board->electors = snapshot->electors;
+    board->voids = json_incref(snapshot->voids);
     const enum apm_err err =
-        proposal_new(event, &genesis->chain, &snapshot->electors, ret_proposal, &detail);
-    if (err != APM_OK)
-        return command_fail(error, err, "%s", detail.text);
-    (*ret_proposal)->acts = acts_copy(&plan->acts);
-    return APM_OK;
+        decide_draft(invocation, board, "RootActsApproved", payload, ret_proposal, error);
+    board_destroy(&board);
+    json_decref(payload);
+    if (err == APM_OK)
+        (*ret_proposal)->acts = acts_copy(&plan->acts);
+    return err;
 }
 
 static enum apm_err propose(const struct invocation *invocation, const struct plan *plan,
@@ -83,15 +86,12 @@ static enum apm_err propose(const struct invocation *invocation, const struct pl
 {
     struct known_members *known = NULL;
     struct cluster cluster;
-    uint64_t ttl_ms = 0;
-    enum apm_err err = decide_read_ttl(invocation, &ttl_ms, error);
+    enum apm_err err = cluster_open(invocation, &cluster, error);
 
-    if (err == APM_OK)
-        err = cluster_open(invocation, &cluster, error);
     if (err == APM_OK)
         err = known_members_read(&cluster, &known, error);
     if (err == APM_OK)
-        err = make_proposal(plan, known->genesis, ttl_ms, ret_proposal, error);
+        err = make_proposal(invocation, plan, known->genesis, ret_proposal, error);
     known_members_destroy(&known);
     if (err == APM_OK)
         err = decide_approve_with(invocation, 1, *ret_proposal, error);

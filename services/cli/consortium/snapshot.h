@@ -50,6 +50,7 @@ struct snapshot {
     uint64_t rules, block_cost_max; /* the cluster's parameters */
     uint64_t n_free_places;         /* for capabilities, in all namespaces together */
     struct electors electors;
+    json_t *voids; /* see void_list.h; `kept` owns it */
     size_t n_held, n_leases, n_types, n_rotations;
     struct held *held; /* sorted by depth, and then by id */
     size_t n_branches;

@@ -68,6 +68,8 @@ static bool take_governance(const struct source *source, json_t *page)
 
     source->snapshot->is_joint = json_flag(page, "joint");
     source->snapshot->n_root_changes = json_u64(page, "root_changes");
+    source->snapshot->voids = json_object_get(page, "voids");
+    (void)json_array_append(source->snapshot->kept, source->snapshot->voids);
     if (json_u64(page, "time_ms") > clock_wall_ms() + TIME_AHEAD_MAX_MS)
         electors->block_time_ms = json_u64(page, "time_ms");
     for (uint32_t *n = &electors->n_validators; *n < json_array_size(rows); ++*n)

@@ -50,8 +50,8 @@ static bool had_ended(enum event_type type, uint8_t code)
            (code == OUTCOME_CAPABILITY_REVOKED || code == OUTCOME_CAPABILITY_EXPIRED);
 }
 
-static int report(const struct invocation *invocation, const struct proposal *proposal,
-                  const struct outcomes *outcomes)
+static int report_acts(const struct invocation *invocation, const struct proposal *proposal,
+                       const struct outcomes *outcomes)
 {
     struct command_error error = {0};
     uint32_t n_failed = 0;
@@ -91,14 +91,47 @@ static int report(const struct invocation *invocation, const struct proposal *pr
     return say_error(invocation, &error);
 }
 
+static int report_void(const struct invocation *invocation, const struct proposal *proposal,
+                       const struct outcomes *outcomes)
+{
+    const struct hash_text id = hash_to_text(&proposal->payload.ProposalVoided.proposal);
+    const uint8_t code = outcomes->codes[0];
+    struct command_error error = {0};
+
+    if (code != OUTCOME_APPLIED) {
+        (void)command_fail(&error, APM_ERR_REJECTED, "%s: the void of %.12s: %s",
+                           outcome_name(code), id.text, outcome_text(code));
+        return say_error(invocation, &error);
+    }
+    json_t *json = json_pack("{s:s, s:s, s:s, s:I, s:s}", "type", "ProposalVoided", "outcome",
+                             "APPLIED", "bundle", outcomes->bundle.text, "height",
+                             (json_int_t)outcomes->height, "proposal", id.text);
+    if (say_is_json(invocation))
+        output_json(json);
+    else
+        (void)printf("the proposal %s is void from height %llu on\n"
+                     "if it has taken effect before, that is not undone\n",
+                     id.text, (unsigned long long)outcomes->height);
+    json_decref(json);
+    return 0;
+}
+
+static int report(const struct invocation *invocation, const struct proposal *proposal,
+                  const struct outcomes *outcomes)
+{
+    return proposal->event.type == EVENT_ProposalVoided
+               ? report_void(invocation, proposal, outcomes)
+               : report_acts(invocation, proposal, outcomes);
+}
+
 /* All events of the bundle. */
 static struct acts events_of(const struct proposal *proposal)
 {
     union event_payload approval = proposal->payload;
     struct acts events = {0};
 
-    approval.RootActsApproved.approvals = approvals_bytes(&proposal->approvals);
-    acts_add(&events, EVENT_RootActsApproved, &approval);
+    *approvals_of(proposal->event.type, &approval) = approvals_bytes(&proposal->approvals);
+    acts_add(&events, proposal->event.type, &approval);
     for (uint32_t i = 0; i < proposal->acts.n; i++) {
         const struct root_act act = acts_at(&proposal->acts, i);
         acts_add(&events, act.type, &act.payload);
@@ -113,7 +146,7 @@ static int submit_as_actor(const struct invocation *invocation, const struct pro
 {
     struct command_error error = {0};
     struct submit_session session;
-    char space[ID_BYTES_MAX + 1];
+    char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL;
     int code;
 
     if (submit_session_open(invocation, &session, &error) != APM_OK) {
@@ -123,7 +156,8 @@ static int submit_as_actor(const struct invocation *invocation, const struct pro
     }
     struct batch *batch = mem_new(1, sizeof(*batch));
     struct batches batches = {batch, 1};
-    MUST(span_to_text(proposal->payload.RootActsApproved.name, space, sizeof(space)));
+    if (proposal->event.type == EVENT_RootActsApproved)
+        MUST(span_to_text(proposal->payload.RootActsApproved.name, space, sizeof(space)));
     *batch =
         (struct batch){.events = mem_new(events->n, sizeof(*batch->events)), .n_events = events->n};
     for (uint32_t i = 0; i < events->n; i++)
@@ -134,7 +168,8 @@ static int submit_as_actor(const struct invocation *invocation, const struct pro
             command_hint(&error, ACTS_NO_ACTOR_HINT);
         code = say_error(invocation, &error);
     } else if (batch->state != BATCH_FINAL) {
-        code = submit_report_event(invocation, "RootActsApproved", &session, batch);
+        code = submit_report_event(invocation, event_info(proposal->event.type)->name, &session,
+                                   batch);
     } else {
         struct outcomes outcomes = {.height = batch->height};
         hex_encode(batch->bundle->id, APM2_HASH_BYTES, outcomes.bundle.text);
@@ -206,8 +241,8 @@ static int submit_as_validator(const struct invocation *invocation, const struct
         if (clock_mono_ms() <= deadline_ms)
             continue;
         err = command_fail(&error, APM_ERR_UNDECIDED,
-                           "no outcome in time: the acts may still take effect, and it is safe to "
-                           "submit them again");
+                           "no outcome in time: the proposal may still take effect, and it is safe "
+                           "to submit it again");
         command_hint(&error, "apm2 event get %s", outcomes.bundle.text);
     }
     return err == APM_OK ? report(invocation, proposal, &outcomes) : say_error(invocation, &error);

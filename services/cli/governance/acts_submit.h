@@ -17,6 +17,12 @@
 /* Returns the exit code. */
 int acts_submit(const struct invocation *invocation, const struct proposal *proposal);
 
+/* Does acts_submit bring this proposal to the cluster? A void goes the same way as acts. */
+static inline bool acts_submit_takes(const struct proposal *proposal)
+{
+    return proposal->acts.n > 0 || proposal->event.type == EVENT_ProposalVoided;
+}
+
 /* Fills in the error for a proposal whose RootActsApproved gets this outcome. */
 enum apm_err acts_refuse(const struct proposal *proposal, uint8_t code,
                          struct command_error *ret_error);

@@ -51,6 +51,15 @@ static enum apm_err load(const struct invocation *invocation, enum board_extent 
     return err != APM_OK && detail.text[0] != 0 ? command_fail(error, err, "%s", detail.text) : err;
 }
 
+bool board_is_here(const struct invocation *invocation)
+{
+    struct command_error ignored = {0};
+    struct cluster cluster;
+
+    return cluster_open(invocation, &cluster, &ignored) != APM_OK ||
+           cluster.nodes[0].run_dir[0] != 0;
+}
+
 enum apm_err board_open(const struct invocation *invocation, struct board **ret_board,
                         struct command_error *ret_error)
 {
@@ -61,6 +70,18 @@ enum apm_err board_read(const struct invocation *invocation, struct board **ret_
                         struct command_error *ret_error)
 {
     return load(invocation, BOARD_PROPOSALS, ret_board, ret_error);
+}
+
+static bool is_void(const struct board *board, const char *digits)
+{
+    const json_t *ids = json_object_get(board->voids, "proposals");
+
+    for (size_t i = 0; i < json_array_size(ids); i++) {
+        const char *id = json_string_value(json_array_get(ids, i));
+        if (id != NULL && strncmp(id, digits, strlen(digits)) == 0)
+            return true;
+    }
+    return false;
 }
 
 enum apm_err board_find(const struct board *board, const char *id, const struct notice **ret_notice,
@@ -84,6 +105,9 @@ enum apm_err board_find(const struct board *board, const char *id, const struct 
                                 "%s: several proposals begin with this: give more digits", id);
         found = &board->list[i];
     }
+    if (found == NULL && n_digits > 0 && is_void(board, digits.text))
+        return command_fail(ret_error, APM_ERR_NOT_FOUND,
+                            "%s: T0 has voided this proposal, and this node has no copy of it", id);
     if (found == NULL) {
         (void)command_fail(ret_error, APM_ERR_NOT_FOUND, "%s: this node knows no such proposal%s",
                            id, n_digits == 0 ? "; an id consists of hex digits" : "");

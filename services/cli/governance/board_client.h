@@ -8,6 +8,9 @@
 #include "services/cli/cluster/observation.h"
 #include "services/cli/line/say.h"
 
+/* False on a host without a node, which cannot see the board. */
+bool board_is_here(const struct invocation *invocation);
+
 /* The chain and who may approve, as the cluster says it. The list stays empty. */
 WARN_UNUSED enum apm_err board_open(const struct invocation *invocation, struct board **ret_board,
                                     struct command_error *ret_error);

@@ -5,6 +5,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
+#include "common/pure/governance/binding.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/room.h"
 #include "common/pure/governance/rules.h"
@@ -64,6 +65,10 @@ enum apm_err decide_approve_with(const struct invocation *invocation, uint32_t f
         return command_fail(ret_error, APM_ERR_USAGE,
                             "%s: unexpected; T0 keys follow --approve-with",
                             invocation->args[first]);
+    if (proposal->is_t0_replaced)
+        return command_fail(ret_error, APM_ERR_REJECTED,
+                            "the T0 keys have changed since this was proposed, so only validators "
+                            "can still approve it. For T0's approval, propose it again");
     for (uint32_t i = 0; i < invocation->n_repeats && err == APM_OK; i++)
         if (invocation->repeats[i].option == OPTION_approve_with)
             err = sign_with(invocation, invocation->repeats[i].value, proposal, ret_error);
@@ -72,31 +77,7 @@ enum apm_err decide_approve_with(const struct invocation *invocation, uint32_t f
     return err;
 }
 
-/* A new proposal, or the open one of the same change with its approvals. */
-static enum apm_err make(const struct board *board, const char *type, json_t *payload,
-                         struct proposal **ret_proposal, struct command_error *error)
-{
-    struct error_detail detail = {""};
-    struct proposal *fresh = NULL;
-    enum apm_err err = proposal_new(json_pack("{s:s, s:O}", "type", type, "payload", payload),
-                                    &board->chain, &board->electors, &fresh, &detail);
-    if (err != APM_OK)
-        return command_fail(error, err, "%s", detail.text);
-
-    const struct proposal *alike = board_find_alike(board, fresh);
-    if (alike == NULL) {
-        *ret_proposal = fresh;
-        return APM_OK;
-    }
-    proposal_destroy(&fresh);
-    err = proposal_again(alike, &board->electors, ret_proposal, &detail);
-    if (err != APM_OK)
-        return command_fail(error, err, "%s", detail.text);
-    proposal_merge(*ret_proposal, alike);
-    return APM_OK;
-}
-
-enum apm_err decide_read_ttl(const struct invocation *invocation, uint64_t *ret_ttl_ms,
+static enum apm_err read_ttl(const struct invocation *invocation, uint64_t *ret_ttl_ms,
                              struct command_error *ret_error)
 {
     uint64_t ttl_ms = PROPOSAL_TTL_MS;
@@ -110,33 +91,91 @@ enum apm_err decide_read_ttl(const struct invocation *invocation, uint64_t *ret_
     return APM_OK;
 }
 
-static enum apm_err propose(const struct invocation *invocation, const char *type, json_t *payload,
-                            struct proposal **ret_proposal, struct command_error *error)
+/* Bound proposals of one change have the same id for a whole minute. */
+static bool is_spent(const struct board *board, const struct proposal *proposal)
 {
-    struct board *board = NULL;
-    uint64_t ttl_ms = 0;
-    enum apm_err err = decide_read_ttl(invocation, &ttl_ms, error);
-    if (err == APM_OK)
-        err = board_read(invocation, &board, error);
-    if (err != APM_OK)
-        return err;
-    (void)json_object_set_new(
-        payload, "expires_at_ms",
-        json_integer((json_int_t)(electors_now_ms(&board->electors) + ttl_ms)));
-    err = make(board, type, payload, ret_proposal, error);
-    board_destroy(&board);
-    return err;
+    for (uint32_t i = 0; i < board->n; i++)
+        if (board->list[i].is_withdrawn &&
+            hash_eq(&board->list[i].proposal->content, &proposal->content))
+            return true;
+    return void_list_has(board->voids, &proposal->content) ||
+           void_list_has_binding(board->voids, proposal->expires_at_ms);
 }
 
+static enum apm_err make_new(const struct board *board, const char *type, json_t *payload,
+                             uint64_t ttl_ms, struct proposal **ret_proposal,
+                             struct error_detail *detail)
+{
+    const struct binding binding = {t0_digest(&board->electors.t0),
+                                    electors_now_ms(&board->electors)};
+
+    for (uint64_t end_ms = binding.at_ms + ttl_ms;; end_ms--) {
+        if (board->voids != NULL)
+            end_ms = binding_expiry(&binding, end_ms);
+        (void)json_object_set_new(payload, "expires_at_ms", json_integer((json_int_t)end_ms));
+        const enum apm_err err =
+            proposal_new(json_pack("{s:s, s:O}", "type", type, "payload", payload), &board->chain,
+                         &board->electors, ret_proposal, detail);
+        if (err != APM_OK || !is_spent(board, *ret_proposal))
+            return err;
+        proposal_destroy(ret_proposal);
+    }
+}
+
+enum apm_err decide_draft(const struct invocation *invocation, const struct board *board,
+                          const char *type, json_t *payload, struct proposal **ret_proposal,
+                          struct command_error *ret_error)
+{
+    struct error_detail detail = {""};
+    struct proposal *fresh = NULL;
+    uint64_t ttl_ms = 0;
+
+    if (read_ttl(invocation, &ttl_ms, ret_error) != APM_OK)
+        return ret_error->err;
+    enum apm_err err = make_new(board, type, payload, ttl_ms, &fresh, &detail);
+    if (err != APM_OK)
+        return command_fail(ret_error, err, "%s", detail.text);
+
+    const struct proposal *alike = board_find_alike(board, fresh);
+    if (alike == NULL) {
+        *ret_proposal = fresh;
+        return APM_OK;
+    }
+    proposal_destroy(&fresh);
+    err = proposal_again(alike, &board->electors, ret_proposal, &detail);
+    if (err != APM_OK)
+        return command_fail(ret_error, err, "%s", detail.text);
+    proposal_merge(*ret_proposal, alike);
+    return APM_OK;
+}
+
+static enum apm_err refuse_void(uint8_t cause, struct command_error *error)
+{
+    (void)command_fail(error, APM_ERR_REJECTED, "%s: the proposal is void: %s", outcome_name(cause),
+                       outcome_text(cause));
+    command_hint(error, "if the change is still wanted, propose it again");
+    return APM_ERR_REJECTED;
+}
+
+enum apm_err decide_check_void(const struct proposal *proposal, struct command_error *ret_error)
+{
+    return proposal->void_cause == OUTCOME_APPLIED ? APM_OK
+                                                   : refuse_void(proposal->void_cause, ret_error);
+}
+
+/* A node that does not answer is no error. */
 static enum apm_err look(const struct invocation *invocation, const struct proposal *proposal,
                          bool *ret_is_over, struct command_error *error)
 {
+    struct command_error ignored = {0};
     struct board *board = NULL;
-    enum apm_err err = board_open(invocation, &board, error);
-    if (err == APM_OK)
-        *ret_is_over = board_is_over(board, proposal);
+
+    if (board_open(invocation, &board, &ignored) != APM_OK)
+        return APM_OK;
+    const uint8_t cause = board_void_cause(board, proposal);
+    *ret_is_over = board_is_over(board, proposal);
     board_destroy(&board);
-    return err;
+    return cause == OUTCOME_APPLIED ? APM_OK : refuse_void(cause, error);
 }
 
 /* The node that is asked may restart or be away for a moment. */
@@ -149,11 +188,9 @@ static enum apm_err await(const struct invocation *invocation, const struct prop
     uint64_t deadline_ms = clock_mono_ms() + timeout_ms;
 
     while (err == APM_OK && !is_over) {
-        struct command_error ignored = {0};
         clock_sleep_ms(PAUSE_MS);
-        if (look(invocation, proposal, &is_over, &ignored) == APM_OK && is_over)
-            break;
-        if (clock_mono_ms() > deadline_ms) {
+        err = look(invocation, proposal, &is_over, error);
+        if (err == APM_OK && !is_over && clock_mono_ms() > deadline_ms) {
             err = command_fail(error, APM_ERR_TIMED_OUT, "the change is not in force yet");
             command_hint(error, "apm2 governance list; apm2 consensus validators");
         }
@@ -170,24 +207,39 @@ static bool should_wait(const struct invocation *invocation, const struct propos
            (support_suffices(&support) && change_kind_of(proposal)->seat != CHANGE_SEAT_ADDED);
 }
 
+int decide_finish(const struct invocation *invocation, struct proposal *proposal, bool *ret_is_made)
+{
+    struct command_error error = {0};
+    const int code = decide_go_on(invocation, proposal);
+
+    *ret_is_made = false;
+    if (code != 0 || !should_wait(invocation, proposal))
+        return code;
+    (void)fflush(stdout);
+    *ret_is_made = await(invocation, proposal, &error) == APM_OK;
+    return say_error(invocation, &error);
+}
+
 int decide_propose(const struct invocation *invocation, const char *type, json_t *payload,
                    bool *ret_is_made)
 {
     struct command_error error = {0};
     struct proposal *proposal = NULL;
+    struct board *board = NULL;
+    uint64_t ttl_ms = 0;
+    enum apm_err err = read_ttl(invocation, &ttl_ms, &error); /* before any node is asked */
 
     *ret_is_made = false;
-    enum apm_err err = propose(invocation, type, payload, &proposal, &error);
+    if (err == APM_OK)
+        err = board_read(invocation, &board, &error);
+    if (err == APM_OK)
+        err = decide_draft(invocation, board, type, payload, &proposal, &error);
+    board_destroy(&board);
     json_decref(payload);
     if (err == APM_OK)
         err = decide_approve_with(invocation, invocation->command->min, proposal, &error);
-    int code = err == APM_OK ? decide_go_on(invocation, proposal) : say_error(invocation, &error);
-    if (code == 0 && should_wait(invocation, proposal)) {
-        (void)fflush(stdout);
-        err = await(invocation, proposal, &error);
-        *ret_is_made = err == APM_OK;
-        code = err == APM_OK ? 0 : say_error(invocation, &error);
-    }
+    const int code = err == APM_OK ? decide_finish(invocation, proposal, ret_is_made)
+                                   : say_error(invocation, &error);
     proposal_destroy(&proposal);
     return code;
 }
@@ -357,7 +409,7 @@ static enum apm_err pass_guard(const struct invocation *invocation, const struct
     return is_forced ? err : APM_OK;
 }
 
-/* Approvals that are published cannot be taken back, and any actor can bring them to the cluster.
+/* Only T0 can take back approvals that are published, and any actor can bring them to the cluster.
  * Who is missing for the quorum may only be starting anew. */
 static enum apm_err check_before_posting(const struct invocation *invocation,
                                          const struct proposal *proposal,
@@ -431,6 +483,7 @@ static enum proposal_state look_again(const struct invocation *invocation,
     const struct notice *notice = board_notice(board, &proposal->content);
     if (notice != NULL) {
         proposal_merge(proposal, notice->proposal);
+        proposal->void_cause = notice->proposal->void_cause;
         state = board_state(board, notice);
         if (state == PROPOSAL_WITHDRAWN || state == PROPOSAL_EXPIRED)
             state = PROPOSAL_OPEN;
@@ -490,25 +543,31 @@ int decide_go_on(const struct invocation *invocation, struct proposal *proposal)
     struct board_places places;
     enum proposal_state state = support_suffices(&support) ? PROPOSAL_APPROVED : PROPOSAL_OPEN;
 
+    if (decide_check_void(proposal, &error) != APM_OK)
+        return say_error(invocation, &error);
     /* Acts may be too large for the board, and need it only to collect approvals. */
-    if (state == PROPOSAL_APPROVED && proposal->acts.n > 0)
+    if (state == PROPOSAL_APPROVED && acts_submit_takes(proposal))
         return acts_submit(invocation, proposal);
     if (state == PROPOSAL_OPEN && check_room(invocation, proposal, &error) != APM_OK)
         return say_error(invocation, &error);
     if (check_before_posting(invocation, proposal, &error) != APM_OK ||
         board_post(invocation, proposal, &places, &error) != APM_OK)
         return say_error(invocation, &error);
-    if (proposal->event.type == EVENT_RootSetChanged)
+    if (proposal->event.type == EVENT_RootSetChanged) {
         warn_of_candidates(invocation);
+        proposal_warn_of_open_ones(invocation);
+    }
     if (state == PROPOSAL_OPEN)
         removal_ignore(invocation, proposal);
     if (state == PROPOSAL_OPEN && proposal->approvals.n > 0)
         state = meet(invocation, proposal, &places);
+    if (decide_check_void(proposal, &error) != APM_OK)
+        return say_error(invocation, &error);
     if (state != PROPOSAL_APPROVED)
         return report_rest(invocation, proposal, state);
     if (proposal->event.type == EVENT_NamespaceRootReplaced)
         return bring_root(invocation, proposal);
-    if (proposal->acts.n > 0)
+    if (acts_submit_takes(proposal))
         return acts_submit(invocation, proposal);
     if (!has_actor_key(invocation)) {
         (void)command_fail(&error, APM_ERR_USAGE,

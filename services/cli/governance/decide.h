@@ -18,9 +18,17 @@ int decide_propose(const struct invocation *invocation, const char *type, json_t
 /* The same for an assignment, as in "reads_open=0": the next change of the parameters. */
 int decide_parameter(const struct invocation *invocation, const char *assignment);
 
-/* How long a new proposal stays open: --ttl, or a week. */
-WARN_UNUSED enum apm_err decide_read_ttl(const struct invocation *invocation, uint64_t *ret_ttl_ms,
-                                         struct command_error *ret_error);
+/* The board's open proposal of this change with its approvals, or else a new one that stays open
+ * for --ttl or a week. Under RULES_VOIDING it is bound to the T0 keys. The board needs its chain,
+ * electors and voids. `payload` gets the expiry. */
+WARN_UNUSED enum apm_err decide_draft(const struct invocation *invocation,
+                                      const struct board *board, const char *type, json_t *payload,
+                                      struct proposal **ret_proposal,
+                                      struct command_error *ret_error);
+
+/* REJECTED with the reason, unless the proposal's void_cause is APPLIED. */
+WARN_UNUSED enum apm_err decide_check_void(const struct proposal *proposal,
+                                           struct command_error *ret_error);
 
 /* Signs with the T0 keys of --approve-with: its own value, and the arguments from `first` on. */
 WARN_UNUSED enum apm_err decide_approve_with(const struct invocation *invocation, uint32_t first,
@@ -31,5 +39,8 @@ WARN_UNUSED enum apm_err decide_approve_with(const struct invocation *invocation
  * is approved, and else says what is missing. Every change comes this way, so here one is refused
  * that would leave no quorum of working validators. Returns the exit code. */
 int decide_go_on(const struct invocation *invocation, struct proposal *proposal);
+/* The same, and waits for the change as decide_propose does. */
+int decide_finish(const struct invocation *invocation, struct proposal *proposal,
+                  bool *ret_is_made);
 
 #endif

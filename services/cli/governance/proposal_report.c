@@ -4,6 +4,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/event/outcome.h"
+#include "common/pure/governance/rules.h"
 #include "services/cli/governance/acts_text.h"
 #include "services/cli/governance/replacement.h"
 #include "services/cli/line/confirm.h"
@@ -61,6 +62,10 @@ void proposal_report_next(const struct proposal *proposal, const char *file)
     char id[13];
     (void)snprintf(id, sizeof(id), "%.12s", hash_to_text(&proposal->content).text);
 
+    if (proposal->void_cause != OUTCOME_APPLIED) {
+        proposal_report_stuck(proposal, proposal->void_cause);
+        return;
+    }
     if (file != NULL) {
         if (!support_suffices(&support))
             (void)printf("next, where a T0 key is:\n    apm2 governance sign %s --key PEM\n", file);
@@ -75,7 +80,7 @@ void proposal_report_next(const struct proposal *proposal, const char *file)
             "next, on the host of each validator that agrees (to propose is not to approve):\n"
             "    apm2 governance approve %s\n",
             id);
-    if (support.t0_needed == 0)
+    if (support.t0_needed == 0 || proposal->is_t0_replaced)
         return;
     (void)printf("%s with T0 keys, which may be offline:\n"
                  "    apm2 governance show %s --output FILE\n"
@@ -88,7 +93,9 @@ void proposal_report_stuck(const struct proposal *proposal, uint8_t refusal)
 {
     const struct hash_text id = hash_to_text(&proposal->content);
 
-    if (refusal != OUTCOME_APPLIED)
+    if (proposal->void_cause != OUTCOME_APPLIED)
+        (void)printf("%.12s is void: %s\n", id.text, outcome_text(proposal->void_cause));
+    else if (refusal != OUTCOME_APPLIED)
         (void)printf("%.12s was approved, and takes no effect any more: %s\n", id.text,
                      outcome_text(refusal));
     else
@@ -124,6 +131,67 @@ static void print_doubt(const struct proposal *proposal)
     print_wrapped("caution", text);
 }
 
+/* A change of the T0 keys names the set that it replaces, so it needs no other binding. */
+static bool outlives_t0(const struct proposal *proposal)
+{
+    return proposal->event.type != EVENT_RootSetChanged && !proposal->is_t0_replaced &&
+           !proposal_is_bound(proposal);
+}
+
+static const char *binding_text(const struct proposal *proposal)
+{
+    if (proposal->is_t0_replaced)
+        return "T0 keys that have been replaced";
+    return outlives_t0(proposal) ? "nothing: its signatures also count after a change of T0"
+                                 : "the T0 keys and threshold of when it was made";
+}
+
+static void warn_of_one(const struct board *board, const struct proposal *proposal)
+{
+    const struct hash_text id = hash_to_text(&proposal->content);
+    char change[CHANGE_TEXT_BYTES];
+
+    change_text(proposal, change);
+    (void)fprintf(stderr, "    %.12s %s: %s\n", id.text,
+                  board->voids == NULL || outlives_t0(proposal)
+                      ? "STAYS VALID"
+                      : "is bound, and loses T0's signatures",
+                  change);
+}
+
+void proposal_warn_of_open_ones(const struct invocation *invocation)
+{
+    struct command_error ignored = {0};
+    struct board *board = NULL;
+    const bool is_read = board_read(invocation, &board, &ignored) == APM_OK;
+
+    (void)fprintf(stderr, "%s",
+                  is_read && board->voids == NULL
+                      ? "warning: under the rules in force, all open proposals stay valid until "
+                        "they expire.\n"
+                      : "warning: proposals that are not bound to the T0 keys, such as those of "
+                        "APM2 up to 0.4.0, stay valid until they expire.\n");
+    (void)fprintf(stderr,
+                  "The signatures of keys that remain then count towards the new threshold, also "
+                  "in files that no node knows.\nTo void such a proposal first (rules %u):\n"
+                  "    apm2 governance withdraw ID|FILE --approve-with PEM...\n",
+                  RULES_VOIDING);
+    for (uint32_t i = 0, n_named = 0; is_read && i < board->n; i++) {
+        const struct notice *notice = &board->list[i];
+        const enum proposal_state state = board_state(board, notice);
+        /* Whoever has a copy of a withdrawn one can still submit it. */
+        if ((state != PROPOSAL_OPEN && state != PROPOSAL_APPROVED && state != PROPOSAL_WITHDRAWN) ||
+            electors_now_ms(&board->electors) >= notice->proposal->expires_at_ms ||
+            notice->proposal->event.type == EVENT_RootSetChanged ||
+            proposal_rules(notice->proposal) > 0)
+            continue;
+        if (n_named++ == 0)
+            (void)fprintf(stderr, "The nodes know these proposals:\n");
+        warn_of_one(board, notice->proposal);
+    }
+    board_destroy(&board);
+}
+
 static json_t *report_json(const struct proposal *proposal)
 {
     struct support count = proposal_support(proposal);
@@ -135,6 +203,9 @@ static json_t *report_json(const struct proposal *proposal)
     if (proposal->acts.n > 0)
         (void)json_object_set_new(json, "changes", acts_describe(&proposal->acts));
     (void)json_object_set_new(json, "is_approved", json_boolean(support_suffices(&count)));
+    (void)json_object_set_new(json, "is_bound", json_boolean(!outlives_t0(proposal)));
+    if (proposal->void_cause != OUTCOME_APPLIED)
+        (void)json_object_set_new(json, "state", json_string("void"));
     return json;
 }
 
@@ -150,6 +221,8 @@ static void print_fields(const struct proposal *proposal)
     print_wrapped("change", change);
     acts_print(&proposal->acts, NULL);
     print_field("expires", "%s", expiry);
+    if (proposal_rules(proposal) == 0)
+        print_field("bound to", "%s", binding_text(proposal));
     print_field("approvals", "%s", support);
     print_approvals(proposal);
     print_new_keys(proposal);
@@ -216,6 +289,7 @@ void proposal_report_notice(const struct invocation *invocation, const struct bo
     }
     proposal_report_author(notice);
     proposal_report_next(notice->proposal, file);
-    if (file == NULL && board_is_stuck(board, notice))
+    if (file == NULL && board_is_stuck(board, notice) &&
+        notice->proposal->void_cause == OUTCOME_APPLIED)
         proposal_report_stuck(notice->proposal, notice->refusal);
 }

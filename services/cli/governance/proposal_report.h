@@ -9,6 +9,8 @@
 #include "services/cli/governance/board_client.h"
 #include "services/cli/line/say.h"
 
+#define PROPOSAL_OF_OTHER_CLUSTER "the proposal is for another cluster: choose it with --cluster"
+
 /* `file`: where it stands on a machine without the cluster; NULL: all nodes know it. */
 void proposal_report(const struct invocation *invocation, const struct proposal *proposal,
                      const char *file);
@@ -26,8 +28,10 @@ WARN_UNUSED enum apm_err proposal_review(const struct invocation *invocation,
                                          struct command_error *ret_error);
 /* Warns on stderr if it replaces the card of another validator than the one that proposed it. */
 void proposal_report_author(const struct notice *notice);
-/* Enough have approved it, and nobody has brought it to the cluster: the last may have been
- * interrupted. `refusal`: the outcome that it would have. */
+/* Before a change of the T0 keys: says on stderr what becomes of other proposals. */
+void proposal_warn_of_open_ones(const struct invocation *invocation);
+/* It is void, or enough have approved it and nobody has brought it to the cluster: the last
+ * may have been interrupted. `refusal`: the outcome that it would have. */
 void proposal_report_stuck(const struct proposal *proposal, uint8_t refusal);
 
 #endif

@@ -124,7 +124,7 @@ static const struct listing capabilities = {
 
 static const struct listing proposals = {
     "proposals",
-    "These proposals keep their ends, and approvals cannot be taken back. The cluster\n"
+    "These proposals keep their ends, unless T0 voids them. The cluster\n"
     "takes a proposal in the last 30 days before its end.",
     {"PROPOSAL", "CHANGE", "APPROVALS", "EXPIRES"},
     {"id", "change", "approvals"},

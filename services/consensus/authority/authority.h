@@ -17,6 +17,7 @@
 #include "common/pure/event/event.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/event/rights.h"
+#include "common/pure/governance/binding.h"
 #include "common/pure/governance/limit.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/ledger/ledger.h"
@@ -143,6 +144,17 @@ void authority_members(const struct authority *authority, struct members *ret_me
 
 /* In force after the newest executed block. */
 const struct t0_set *authority_t0(const struct authority *authority);
+
+/* Has T0 voided the proposal with this id? */
+bool authority_is_void(const struct authority *authority, const struct hash *proposal);
+/* Is a proposal with this expiry bound to a T0 set that has been replaced? */
+bool authority_is_bound_to_former_t0(const struct authority *authority, uint64_t expires_at_ms);
+/* The ids of the void proposals, and the T0 sets that were replaced under RULES_VOIDING: start with
+ * *cursor = 0. */
+bool authority_next_void(const struct authority *authority, uint32_t *cursor,
+                         struct hash *ret_proposal);
+bool authority_next_former_t0(const struct authority *authority, uint32_t *cursor,
+                              struct binding *ret_binding);
 
 /* Changes with every card that comes or goes. */
 uint64_t authority_cards_version(const struct authority *authority);

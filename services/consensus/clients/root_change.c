@@ -1,10 +1,10 @@
-/* An approved change of a namespace's root, or the acts of a joint root, may have no actor to
- * submit them. The operator hands them to this node over the local socket, and the validator's key
- * signs the bundle.
+/* An approved change of a namespace's root, the acts of a joint root, or a void may have no actor
+ * to submit them. The operator hands them to this node over the local socket, and the validator's
+ * key signs the bundle.
  *
  * A NamespaceRootReplaced comes as its `payload`. Acts may be too large for one query, so they come
  * as pieces of `events` with an `offset` and the whole `size`: a msgpack bin for each event record,
- * beginning with the RootActsApproved. */
+ * beginning with the RootActsApproved. A ProposalVoided comes in the same form. */
 #include "common/platform/json/json_field.h"
 #include "services/consensus/authority/submission/permit.h"
 #include "services/consensus/clients/clients.h"
@@ -71,11 +71,16 @@ static bool read_acts(struct root_change *change)
     while (reader.verdict == WIRE_OK && !reader_is_done(&reader) && n < BUNDLE_EVENTS_MAX)
         change->events[n++] = reader_bin(&reader, EVENT_BYTES_MAX);
     if (reader.verdict != WIRE_OK ||
-        wire_decode_as(WIRE_event, change->events[0], &first) != WIRE_OK ||
-        event_type_of(first.type) != EVENT_RootActsApproved ||
-        event_payload_decode(EVENT_RootActsApproved, first.payload, &payload).verdict != PAYLOAD_OK)
+        wire_decode_as(WIRE_event, change->events[0], &first) != WIRE_OK)
         return false;
-    change->draft = (struct bundle_draft){.space = payload.RootActsApproved.name, .n_events = n};
+    const enum event_type type = event_type_of(first.type);
+    if ((type != EVENT_RootActsApproved && type != EVENT_ProposalVoided) ||
+        event_payload_decode(type, first.payload, &payload).verdict != PAYLOAD_OK)
+        return false;
+    change->draft =
+        (struct bundle_draft){.space = type == EVENT_ProposalVoided ? log_text(NAMESPACE_KERNEL)
+                                                                    : payload.RootActsApproved.name,
+                              .n_events = n};
     return true;
 }
 
@@ -111,9 +116,10 @@ static enum outcome predict(const struct clients *clients, const struct bundle_v
     struct members next = {.n = 0};
     struct permit permit;
 
-    if (bundle_first_type(bundle) != EVENT_RootActsApproved)
+    if (bundle->is_config)
         return authority_judge_change(authority, bundle, height, time_ms, &next);
-    if (!authority_is_joint(authority, bundle->body.space))
+    if (bundle_first_type(bundle) == EVENT_RootActsApproved &&
+        !authority_is_joint(authority, bundle->body.space))
         return OUTCOME_NOT_JOINT;
     authority_permit(authority, bundle, time_ms, &permit);
     return permit.verdict != PERMIT_ORDER ? (enum outcome)permit.codes[0]

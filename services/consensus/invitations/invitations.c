@@ -150,7 +150,7 @@ struct invitation *invitations_find(struct invitations *invitations, const struc
 }
 
 enum apm_err invitations_spend(struct invitations *invitations, struct invitation *invitation,
-                               const struct card *card, uint64_t now_ms,
+                               const struct card *card, uint64_t expires_at_ms,
                                struct error_detail *ret_detail)
 {
     const struct invitation before = *invitation;
@@ -170,7 +170,7 @@ enum apm_err invitations_spend(struct invitations *invitations, struct invitatio
     }
     invitation->is_spent = true;
     invitation->card = *card;
-    invitation->expires_at_ms = now_ms + REQUEST_LIFE_MS;
+    invitation->expires_at_ms = expires_at_ms;
     enum apm_err err = save(invitations, ret_detail);
     if (err != APM_OK)
         *invitation = before;

@@ -56,10 +56,10 @@ WARN_UNUSED enum apm_err invitations_revoke(struct invitations *invitations, con
 struct invitation *invitations_find(struct invitations *invitations, const struct hash *secret,
                                     uint64_t now_ms);
 
-/* The card comes with the invitation's secret: the same card may come again. DENIED: it is for
- * another id, or another card has spent it; IO. */
+/* The card comes with the invitation's secret: the same card may come again. Its request ends at
+ * `expires_at_ms`. DENIED: it is for another id, or another card has spent it; IO. */
 WARN_UNUSED enum apm_err invitations_spend(struct invitations *invitations,
                                            struct invitation *invitation, const struct card *card,
-                                           uint64_t now_ms, struct error_detail *ret_detail);
+                                           uint64_t expires_at_ms, struct error_detail *ret_detail);
 
 #endif

@@ -13,6 +13,7 @@
 #include "common/pure/event/approval.h"
 #include "common/pure/feed/feed_share.h"
 #include "common/pure/governance/notice.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/query/query.h"
 
 #define RETRY_MS 2000u
@@ -189,6 +190,39 @@ static const char *progress_of(const struct inviter *inviter, const struct card 
     return "asked";
 }
 
+/* Whether T0 has taken back the request with this card and expiry. */
+static enum outcome judge_request(const struct inviter *inviter, const struct card *card,
+                                  uint64_t expires_at_ms)
+{
+    const struct authority *authority = replica_authority(inviter->replica);
+    uint8_t record[CARD_BYTES_MAX];
+    const union event_payload wish = {
+        .ValidatorAdded = {span_of(record, card_to_record(card, record)), expires_at_ms}};
+    const struct hash id =
+        approval_content(&inviter->roster->genesis->chain, EVENT_ValidatorAdded, &wish);
+
+    if (authority_is_void(authority, &id))
+        return OUTCOME_PROPOSAL_VOID;
+    return authority_is_bound_to_former_t0(authority, expires_at_ms) ? OUTCOME_ROOT_SET_REPLACED
+                                                                     : OUTCOME_APPLIED;
+}
+
+/* Of a new request. It is bound to the T0 keys in force, if the rules allow that. */
+static uint64_t choose_expiry(const struct inviter *inviter, const struct card *card)
+{
+    const struct authority *authority = replica_authority(inviter->replica);
+    const struct binding binding = {t0_digest(authority_t0(authority)),
+                                    driver_next_block_ms(inviter->driver)};
+    uint64_t expires_at_ms = binding.at_ms + REQUEST_LIFE_MS;
+
+    if (authority_parameters(authority)->rules_version < RULES_VOIDING)
+        return expires_at_ms;
+    do
+        expires_at_ms = binding_expiry(&binding, expires_at_ms - 1);
+    while (judge_request(inviter, card, expires_at_ms) != OUTCOME_APPLIED);
+    return expires_at_ms;
+}
+
 static enum apm_err take_card(struct inviter *inviter, struct invitation *invitation,
                               const struct card *card, struct buf *ret_body)
 {
@@ -208,7 +242,7 @@ static enum apm_err take_card(struct inviter *inviter, struct invitation *invita
                     : "a new node has an address and keys of its own");
     }
     enum apm_err err = invitations_spend(&inviter->invitations, invitation, card,
-                                         driver_next_block_ms(inviter->driver), &detail);
+                                         choose_expiry(inviter, card), &detail);
     if (err != APM_OK) {
         LOG_WARN("join_refused", F_STR("id", card->id), F_STR("detail", detail.text));
         return admin_refuse(
@@ -248,13 +282,17 @@ enum apm_err query_join(struct inviter *inviter, struct query_args *args, struct
     err = take_card(inviter, invitation, &card, ret_body);
     if (err != APM_OK)
         return err;
+    const char *progress = progress_of(inviter, &card);
+    const enum outcome outcome = judge_request(inviter, &card, invitation->expires_at_ms);
+    if (strcmp(progress, "asked") == 0 && outcome != OUTCOME_APPLIED)
+        return admin_refuse(ret_body, APM_ERR_REJECTED, outcome_text((uint8_t)outcome),
+                            "ask for another invitation");
     const union event_payload wish = wish_of(invitation, record);
     const struct hash id =
         approval_content(&inviter->roster->genesis->chain, EVENT_ValidatorAdded, &wish);
-    return admin_body(json_pack("{s:s, s:s, s:s, s:I, s:I}", "state", progress_of(inviter, &card),
-                                "node", inviter->roster->card.id, "proposal",
-                                hash_to_text(&id).text, "expires_at_ms",
-                                (json_int_t)invitation->expires_at_ms, "height",
+    return admin_body(json_pack("{s:s, s:s, s:s, s:I, s:I}", "state", progress, "node",
+                                inviter->roster->card.id, "proposal", hash_to_text(&id).text,
+                                "expires_at_ms", (json_int_t)invitation->expires_at_ms, "height",
                                 (json_int_t)inviter->driver->view.committed.height),
                       ret_body);
 }

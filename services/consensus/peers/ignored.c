@@ -107,13 +107,26 @@ static bool is_open(const struct ignored *ignored, uint64_t until_ms)
     return now_ms < until_ms && until_ms <= now_ms + APPROVAL_LIFE_MAX_MS;
 }
 
+static bool is_void(const struct ignored *ignored, const struct card *card, uint64_t until_ms)
+{
+    const union event_payload removal = {
+        .ValidatorRemoved = {log_text(card->id), card->instance, until_ms}};
+
+    if (card->id[0] == 0) /* a recovery has seated it, and its card is not here yet */
+        return false;
+    const struct hash id =
+        approval_content(&ignored->roster->genesis->chain, EVENT_ValidatorRemoved, &removal);
+    return ignored->is_void(ignored->context, &id);
+}
+
 static uint64_t find_listed(const struct ignored *ignored)
 {
     uint64_t listed = 0;
 
     for (uint32_t i = 0; i < ignored->n; i++) {
         uint32_t place = place_of(ignored, &ignored->list[i].instance);
-        if (place != VALIDATOR_NONE && is_open(ignored, ignored->list[i].until_ms))
+        if (place != VALIDATOR_NONE && is_open(ignored, ignored->list[i].until_ms) &&
+            !is_void(ignored, &ignored->roster->members->cards[place], ignored->list[i].until_ms))
             listed |= bit_u64(place);
     }
     return listed;

@@ -1,9 +1,9 @@
 /*
  * ignored - validators whose removal this node's operators have asked for.
  *
- * Until the removal is approved, expires or is withdrawn, this node takes no proposal, vote or
- * timeout from them. That is as safe as a lost message. It hears them again whenever the others are
- * no quorum, or requests have waited too long: the removal itself needs a block.
+ * Until the removal is approved, expires, is withdrawn or is void, this node takes no proposal,
+ * vote or timeout from them. That is as safe as a lost message. It hears them again whenever the
+ * others are no quorum, or requests have waited too long: the removal itself needs a block.
  *
  * The list is kept in the data directory, so that it outlives a restart.
  */
@@ -23,6 +23,9 @@ struct ignored {
     const struct roster *roster;
     struct driver *driver;
     const struct peers *peers;
+    /* Has T0 voided the proposal with this id? */
+    bool (*is_void)(void *context, const struct hash *proposal);
+    void *context;
 
     struct {
         struct hash instance; /* of the validator's safety record, as the removal names it */

@@ -7,6 +7,7 @@
 #include "common/platform/os/log.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/query/query.h"
+#include "services/consensus/replica/voids_json.h"
 
 static json_t *hash_json(const struct hash *hash)
 {
@@ -370,6 +371,8 @@ enum apm_err query_validators(const struct status *status, struct query_args *ar
     json_object_set_new(
         body, "parameter_changes",
         json_integer((json_int_t)authority_parameter_changes(replica_authority(status->replica))));
+    if (query_flag(args, "loaded")) /* the list may be long, and only a proposer needs it */
+        voids_json_add(replica_authority(status->replica), body);
     return admin_body(body, ret_body);
 }
 

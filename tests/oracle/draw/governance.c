@@ -19,10 +19,26 @@ static struct span draw_approvals(struct draw *draw)
     return approvals_bytes(&approvals);
 }
 
+/* Mostly near an end of the time in which a former set's mark counts. */
+static uint64_t draw_marked_expiry(struct draw *draw)
+{
+    static const uint64_t lives_ms[] = {60000, 3600000, 3600000, APPROVAL_LIFE_MAX_MS};
+    const struct model *model = draw->model;
+    const uint32_t i = draw_below(draw, model->former_t0.n + 1);
+    const struct model_taken_back set =
+        i < model->former_t0.n ? model->former_t0.at[i]
+                               : (struct model_taken_back){model_t0_digest(model), draw->time_ms};
+    const uint64_t life_ms = lives_ms[draw_below(draw, N_ELEMENTS(lives_ms))];
+
+    return model_marked_time(&set.id, draw_one_in(draw, 2) ? 1000 : 60000, set.at_ms + life_ms);
+}
+
 static uint64_t draw_expiry(struct draw *draw)
 {
     const bool is_wrong = draw_oddity(draw);
 
+    if (draw_one_in(draw, 3))
+        return draw_marked_expiry(draw);
     return draw->time_ms + (draw_one_in(draw, 2) ? !is_wrong : APPROVAL_LIFE_MAX_MS + is_wrong);
 }
 
@@ -50,10 +66,62 @@ static struct span draw_assignment(struct draw *draw)
                      "clock.new=wall");
 }
 
+/* One of a few proposals that stay the same for a day, so that a void can name one beforehand. */
+static enum event_type draw_standing(struct draw *draw, union event_payload *ret_payload)
+{
+    const uint64_t day_ms = APPROVAL_LIFE_MAX_MS / 30,
+                   end_ms = (draw->time_ms / day_ms + 9) * day_ms;
+
+    if (draw_one_in(draw, 3)) {
+        ret_payload->ProposalVoided = (struct payload_ProposalVoided){.proposal = {{1}}, end_ms};
+        return EVENT_ProposalVoided;
+    }
+    ret_payload->ParameterChanged = (struct payload_ParameterChanged){
+        .assignment = DRAW_TEXT(draw, "reads_open=1", "clock=resume"),
+        draw->model->n_parameter_changes + 1,
+        end_ms};
+    return EVENT_ParameterChanged;
+}
+
+/* The same keys in another order, so that the drawn approvals stay T0's. */
+static struct payload_RootSetChanged draw_t0(struct draw *draw)
+{
+    static struct key keys[3];
+    const uint32_t first = draw_below(draw, 3), step = 1 + draw_below(draw, 2);
+
+    for (uint32_t i = 0; i < N_ELEMENTS(keys); i++)
+        keys[i] = key_numbered(FIRST_T0_KEY + (first + i * step) % 3);
+    return (struct payload_RootSetChanged){.keys = span_of(keys, sizeof(keys)),
+                                           1 + draw_below(draw, 2),
+                                           model_t0_digest(draw->model),
+                                           draw_expiry(draw)};
+}
+
+/* A standing proposal, its void, or other T0 keys. */
+static struct wire_event draw_taking_back(struct draw *draw)
+{
+    union event_payload payload = {0};
+    enum event_type type = draw_standing(draw, &payload);
+    const uint32_t choice = draw_below(draw, 5);
+
+    if (choice < 2) {
+        const struct hash id = approval_content(&(struct hash){{0}}, type, &payload);
+        payload.ProposalVoided = (struct payload_ProposalVoided){.proposal = id, draw_expiry(draw)};
+        type = EVENT_ProposalVoided;
+    } else if (choice == 2) {
+        payload.RootSetChanged = draw_t0(draw);
+        type = EVENT_RootSetChanged;
+    }
+    *approvals_of(type, &payload) = draw_approvals(draw);
+    return draw_encode(draw, type, &payload);
+}
+
 struct wire_event draw_parameter(struct draw *draw)
 {
     struct payload_ParameterChanged asked = {.assignment = draw_assignment(draw)};
 
+    if (draw_one_in(draw, draw->model->rules >= RULES_VOIDING ? 2 : 8))
+        return draw_taking_back(draw);
     asked.number = draw->model->n_parameter_changes + 1 + draw_oddity(draw);
     asked.expires_at_ms = draw_expiry(draw);
     asked.approvals = draw_approvals(draw);

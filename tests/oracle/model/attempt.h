@@ -128,6 +128,15 @@ enum outcome model_replace_root(struct attempt *attempt);
 enum outcome model_follow_validators(struct attempt *attempt);
 enum outcome model_approve_acts(struct attempt *attempt);
 
+/* Whose approvals suffice. The model takes the product's word for those of the validators. */
+enum approvers { BY_T0 = 1, BY_VALIDATORS = 2 };
+enum outcome model_check_approval(struct attempt *attempt, unsigned int approvers);
+
+/* ---- voids.c ---- */
+
+bool model_is_bound_to_former_t0(const struct model *model, uint64_t expires_ms);
+enum outcome model_void(struct attempt *attempt);
+
 /* ---- members.c ---- */
 
 /* Checks a grant in a joint namespace, and gives a child of the root its member. */

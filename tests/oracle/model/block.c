@@ -38,6 +38,7 @@ static const struct handler {
     [EVENT_ParameterChanged] = {.run = model_change_parameter},
     [EVENT_NamespaceCreated] = {.run = model_create_namespace},
     [EVENT_NamespaceRootReplaced] = {model_replace_root, .is_of_nodes = true},
+    [EVENT_ProposalVoided] = {model_void, .is_of_nodes = true},
     [EVENT_ValidatorAdded] = {.run = model_follow_validators},
     [EVENT_ValidatorRemoved] = {.run = model_follow_validators},
     [EVENT_ValidatorReinstated] = {.run = model_follow_validators},
@@ -235,6 +236,7 @@ static void begin_block(struct attempt *attempt)
     const bool goes_back = time_ms < model->time_ms;
 
     model_note_outage(model, time_ms);
+    model->rewound_ms += goes_back ? model->time_ms - time_ms : 0;
     model->height++;
     model->time_ms = time_ms;
     model->rules = model->parameters.rules_version;

@@ -1,19 +1,10 @@
 /* What T0 approves: parameters, namespaces and new roots. */
 #include <stdlib.h>
 
+#include "common/pure/event/approval.h"
 #include "tests/oracle/model/attempt.h"
 
 #define APPROVAL_SIZE (sizeof(struct key) + sizeof(struct sig))
-
-/* The model does not know the validators, so what concerns them is an input. */
-enum outcome model_follow_validators(struct attempt *attempt)
-{
-    if (attempt->type == EVENT_RootSetChanged && attempt->told == OUTCOME_APPLIED) {
-        attempt->model->parameters.t0_keys = attempt->payload.RootSetChanged.keys;
-        attempt->model->parameters.t0_threshold = attempt->payload.RootSetChanged.threshold;
-    }
-    return attempt->told;
-}
 
 static bool is_alone(const struct attempt *attempt)
 {
@@ -32,13 +23,51 @@ static bool t0_approves(const struct model *model, struct span approvals)
     return n >= model->parameters.t0_threshold;
 }
 
-static enum outcome check_approval(const struct model *model, uint64_t expires_ms, bool is_approved)
+enum outcome model_check_approval(struct attempt *attempt, unsigned int approvers)
 {
+    const struct model *model = attempt->model;
+    const uint64_t expires_ms = approval_expires_at(attempt->type, &attempt->payload);
+    const struct hash id =
+        approval_content(&attempt->bundle->body.chain, attempt->type, &attempt->payload);
+
     if (expires_ms <= model->time_ms)
         return OUTCOME_APPROVAL_EXPIRED;
     if (expires_ms > model->time_ms + 30 * DAY_MS)
         return OUTCOME_APPROVAL_TOO_LONG;
-    return is_approved ? OUTCOME_APPLIED : OUTCOME_NOT_APPROVED;
+    if (model_is_void(model, &id))
+        return OUTCOME_PROPOSAL_VOID;
+    if ((approvers & BY_VALIDATORS) && attempt->told != OUTCOME_NOT_APPROVED &&
+        attempt->told != OUTCOME_ROOT_SET_REPLACED)
+        return OUTCOME_APPLIED;
+    if (!(approvers & BY_T0))
+        return OUTCOME_NOT_APPROVED;
+    if (model_is_bound_to_former_t0(model, expires_ms))
+        return OUTCOME_ROOT_SET_REPLACED;
+    return t0_approves(model, *approvals_of(attempt->type, &attempt->payload))
+               ? OUTCOME_APPLIED
+               : OUTCOME_NOT_APPROVED;
+}
+
+/* The model does not know the validators, so it takes the product's word that the content of such a
+ * change is wrong. */
+enum outcome model_follow_validators(struct attempt *attempt)
+{
+    const bool is_for_t0 =
+        attempt->type == EVENT_RootSetChanged || attempt->type == EVENT_ValidatorAdded;
+    struct model *model = attempt->model;
+
+    if (!approval_is_needed(attempt->type) ||
+        (attempt->told != OUTCOME_APPLIED && attempt->told != OUTCOME_PROPOSAL_VOID))
+        return attempt->told;
+    REQUIRE(model_check_approval(attempt, is_for_t0 ? BY_T0 : BY_T0 | BY_VALIDATORS));
+    if (attempt->type != EVENT_RootSetChanged)
+        return OUTCOME_APPLIED;
+    if (model->rules >= 6)
+        *APPEND(model->former_t0) =
+            (struct model_taken_back){model_t0_digest(model), model->time_ms};
+    model->parameters.t0_keys = attempt->payload.RootSetChanged.keys;
+    model->parameters.t0_threshold = attempt->payload.RootSetChanged.threshold;
+    return OUTCOME_APPLIED;
 }
 
 static enum outcome assign_room(struct model *next, uint64_t mib)
@@ -107,12 +136,9 @@ enum outcome model_change_parameter(struct attempt *attempt)
         REQUIRE(assign_number(&next, name, value));
     if (asked->number != ++next.n_parameter_changes)
         return OUTCOME_PARAMETERS_CHANGED;
-    const bool validators_approve = attempt->told != OUTCOME_NOT_APPROVED;
-    REQUIRE(check_approval(&next, asked->expires_at_ms,
-                           strcmp(name, "rules_version") == 0
-                               ? validators_approve
-                               : t0_approves(&next, asked->approvals) ||
-                                     (rewinds && validators_approve)));
+    REQUIRE(model_check_approval(attempt, strcmp(name, "rules_version") == 0 ? BY_VALIDATORS
+                                          : rewinds                          ? BY_T0 | BY_VALIDATORS
+                                                                             : BY_T0));
     if (clock != MODEL_NONE)
         next.spaces.at[clock].has_wall_clock = is_wall;
     next.raises_revisions &= next.token_offset < next.time_ms * 1000;
@@ -139,7 +165,7 @@ enum outcome model_create_namespace(struct attempt *attempt)
         return OUTCOME_NAMESPACE_EXISTS;
     if (model_is_rotated(model, &asked->owner))
         return OUTCOME_KEY_ROTATED_AWAY;
-    REQUIRE(check_approval(model, asked->expires_at_ms, t0_approves(model, asked->approvals)));
+    REQUIRE(model_check_approval(attempt, BY_T0));
     REQUIRE(model_add_capability(attempt, root));
 
     /* The event's record moves from `kernel` to the new namespace. */
@@ -168,7 +194,7 @@ enum outcome model_replace_root(struct attempt *attempt)
         return OUTCOME_ROOT_CHANGED;
     if (model_is_rotated(model, &asked->owner))
         return OUTCOME_KEY_ROTATED_AWAY;
-    REQUIRE(check_approval(model, asked->expires_at_ms, t0_approves(model, asked->approvals)));
+    REQUIRE(model_check_approval(attempt, BY_T0));
 
     space->n_root_changes++;
     space->has_replaced_root = true;
@@ -198,7 +224,7 @@ enum outcome model_approve_acts(struct attempt *attempt)
         return OUTCOME_NOT_JOINT;
     if (asked->number != space->n_root_changes + 1)
         return OUTCOME_ROOT_CHANGED;
-    REQUIRE(check_approval(model, asked->expires_at_ms, t0_approves(model, asked->approvals)));
+    REQUIRE(model_check_approval(attempt, BY_T0));
     if (!hash_eq(&acts, &asked->acts))
         return OUTCOME_ACTS_ALTERED;
     space->n_root_changes++;

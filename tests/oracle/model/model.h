@@ -164,6 +164,12 @@ struct model_change {
     struct object_fact object; /* with the revision of the change */
 };
 
+/* A void proposal or a replaced T0 set, and since when. */
+struct model_taken_back {
+    struct hash id;
+    uint64_t at_ms;
+};
+
 /* X(name, entry). Records and changes are only those of the newest block. */
 #define MODEL_TABLES(X)                                                                            \
     X(spaces, struct model_space)                                                                  \
@@ -175,6 +181,8 @@ struct model_change {
     X(objects, struct model_object)                                                                \
     X(versions, struct model_version)                                                              \
     X(names, struct model_name)                                                                    \
+    X(voids, struct model_taken_back)                                                              \
+    X(former_t0, struct model_taken_back)                                                          \
     X(records, struct model_record)                                                                \
     X(changes, struct model_change)
 
@@ -203,6 +211,7 @@ struct model {
     struct model_parameters parameters;
     const struct model_nonce *nonces;
     uint64_t height, time_ms, rules; /* of the newest block */
+    uint64_t rewound_ms;             /* in all */
     uint64_t n_parameter_changes, token_offset, outage_end_ms;
     bool raises_revisions;     /* with the next block */
     uint64_t chosen_revisions; /* the N of the last revisions=N */
@@ -331,6 +340,11 @@ static inline bool span_is_between(struct span name, struct span from, struct sp
 {
     return span_order(name, from) >= 0 && (to.size == 0 || span_order(name, to) < 0);
 }
+
+bool model_is_void(const struct model *model, const struct hash *proposal);
+struct hash model_t0_digest(const struct model *model);
+/* The time with the set's mark in the second or minute around `time_ms`. */
+uint64_t model_marked_time(const struct hash *t0, uint64_t unit_ms, uint64_t time_ms);
 
 /* A copy that is never freed, with a zero byte behind it. */
 struct span model_copy(struct span bytes);

@@ -31,6 +31,7 @@ from recovered import check_recovery
 from scenario_0_2 import ORDER
 from stalled import MIXTURE, check_stalled, run_client
 from stored import JOURNAL_LEASE, complete_proposal
+from voiding import take_signatures_back
 
 # Everything in the fixture that can expire has expired by then.
 LATER_S = 400 * 24 * 3600
@@ -340,6 +341,9 @@ def check_new_cluster(report, fixture):
             expect_epoch(cluster, 2 if ignores_start_entries else 1)
             for node in nodes:
                 cluster.verify_chain(node, height)
+        if fixture.is_of_0_4:
+            with report.check(f"{label}: the old command signs what T0 takes back"):
+                take_signatures_back(cluster, release)
 
 
 def check_imported_cluster(report, fixture):

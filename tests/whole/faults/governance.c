@@ -31,7 +31,8 @@ static void ask_for_approval(struct proposal *proposal, const struct site *site)
     json_decref(answer);
 }
 
-static char *approved_event(enum event_type type, const char *space, const char *fields)
+static char *approved_event(enum event_type type, const char *space, const char *fields,
+                            struct hash *ret_id)
 {
     const struct phrase text = phrase("{'type':'%s','payload':{%s,'expires_at_ms':%" PRIu64 "}}",
                                       event_info(type)->name, fields, true_wall_ms() + DAY_MS);
@@ -50,6 +51,7 @@ static char *approved_event(enum event_type type, const char *space, const char 
                               "payload", proposal_payload(proposal));
     char *json = json_dumps(event, JSON_COMPACT);
     json_decref(event);
+    *ret_id = proposal->content;
     proposal_destroy(&proposal);
     return json;
 }
@@ -65,7 +67,7 @@ static void enact(enum event_type type, const char *space, const char *fields)
          n_late += run.phase != PHASE_TROUBLE) {
         if (n_late % 20 == 5 && !run.has_lasting_faults && type != EVENT_ValidatorReinstated)
             reinstate_liars();
-        char *json = approved_event(type, space, fields);
+        char *json = approved_event(type, space, fields, &(struct hash){{0}});
         const bool is_applied = apm2_session_apply(admin.session, json, 10000, &admin.detail);
         free(json);
         trace("%s: %s", event_info(type)->name, is_applied ? "OK" : admin.detail.text);
@@ -115,8 +117,27 @@ static void raise_rules(void)
     run.rules = rules;
 }
 
+/* The next change of a parameter has the same number, and has to stay possible. */
+static void void_a_proposal(void)
+{
+    const struct phrase fields = phrase("'assignment':'reads_open=1','number':%" PRIu64,
+                                        history.n_applied[EVENT_ParameterChanged] + 1);
+    struct hash id;
+    char *json = approved_event(EVENT_ParameterChanged, NAMESPACE_KERNEL, fields.text, &id);
+
+    trace_count("change", "void a proposal");
+    enact(EVENT_ProposalVoided, NAMESPACE_KERNEL,
+          phrase("'proposal':'%s'", hex_of(&id, sizeof(id)).text).text);
+    if (apm2_session_apply(admin.session, json, 10000, &admin.detail))
+        violation("true answers", "a void proposal is reported as applied");
+    trace("the void proposal: %s", admin.detail.text);
+    free(json);
+}
+
 static void change_parameter(void)
 {
+    if (run.rules >= RULES_VOIDING)
+        void_a_proposal();
     if (run.rules >= RULES_LIMITS && one_in(2))
         assign("leases_max", 2 * history_model()->parameters.limits[LIMIT_leases_max]);
     else

@@ -183,7 +183,8 @@ bool admit_needs_right(const struct admit_event *event)
 {
     if (event_changes_set(event->type) || event->type == EVENT_ValidatorAdded ||
         event->type == EVENT_SchemaApproved || event->type == EVENT_KeyNamed ||
-        event->type == EVENT_ObservationsAnchored || event->type == EVENT_RootActsApproved)
+        event->type == EVENT_ObservationsAnchored || event->type == EVENT_RootActsApproved ||
+        event->type == EVENT_ProposalVoided)
         return false;
     return event->type != EVENT_KeyRotated || !key_is_zero(&event->payload.KeyRotated.old_key);
 }

@@ -18,11 +18,13 @@ enum outcome admit_bundle(const struct authority *authority, const struct wire_b
 bool admit_makes_space(const struct bundle_view *bundle);
 
 /* What a node may sign, although it is no actor: a candidate asks for its place, and a validator
- * brings an anchor, a new root or the acts of a joint one, for which there may be no actor. */
+ * brings an anchor, a new root, the acts of a joint one or a void, for which there may be no actor.
+ */
 static inline bool admit_needs_no_actor(enum event_type type)
 {
     return type == EVENT_EpochChanged || type == EVENT_NamespaceRootReplaced ||
-           type == EVENT_ObservationsAnchored || type == EVENT_RootActsApproved;
+           type == EVENT_ObservationsAnchored || type == EVENT_RootActsApproved ||
+           type == EVENT_ProposalVoided;
 }
 
 struct admit_event {

@@ -21,15 +21,14 @@ enum outcome namespace_judge(const struct authority *authority,
         return OUTCOME_KEY_ROTATED_AWAY;
     if (authority->n_spaces == NAMESPACES_MAX)
         return OUTCOME_STATE_FULL;
-    return validators_check_approval(authority->validators, change, asked->expires_at_ms,
-                                     asked->approvals);
+    return validators_check_approval(authority, change);
 }
 
 enum outcome namespace_create(const struct act *act)
 {
     struct authority *authority = act->authority;
     const struct payload_NamespaceCreated *asked = &act->payload->NamespaceCreated;
-    const struct validator_change change = {EVENT_NamespaceCreated, act->payload, act->time_ms};
+    const struct validator_change change = validator_change_of(act, EVENT_NamespaceCreated);
     const struct authority_grant root = {span_of(ROOT_ID, sizeof(ROOT_ID) - 1), asked->owner,
                                          asked->name, RIGHTS_ALL};
 

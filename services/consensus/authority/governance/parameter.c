@@ -107,8 +107,7 @@ enum outcome parameter_judge(const struct authority *authority,
         return outcome;
     if (asked->number != authority->n_parameter_changes + 1)
         return OUTCOME_PARAMETERS_CHANGED;
-    return validators_check_approval(authority->validators, change, asked->expires_at_ms,
-                                     asked->approvals);
+    return validators_check_approval(authority, change);
 }
 
 void parameter_set_rules(struct authority *authority, uint64_t rules)
@@ -120,7 +119,7 @@ void parameter_set_rules(struct authority *authority, uint64_t rules)
 enum outcome parameter_change(const struct act *act)
 {
     struct authority *authority = act->authority;
-    const struct validator_change change = {EVENT_ParameterChanged, act->payload, act->time_ms};
+    const struct validator_change change = validator_change_of(act, EVENT_ParameterChanged);
 
     if (!act->is_config)
         return OUTCOME_NOT_ALONE;

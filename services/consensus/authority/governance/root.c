@@ -40,8 +40,7 @@ enum outcome root_judge(const struct authority *authority, const struct validato
     enum outcome outcome = judge_owner(authority, &asked->owner);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-    return validators_check_approval(authority->validators, change, asked->expires_at_ms,
-                                     asked->approvals);
+    return validators_check_approval(authority, change);
 }
 
 static void put(struct authority *authority, const struct capability *root)
@@ -60,8 +59,7 @@ enum outcome namespace_replace_root(const struct act *act)
 {
     struct authority *authority = act->authority;
     const struct payload_NamespaceRootReplaced *asked = &act->payload->NamespaceRootReplaced;
-    const struct validator_change change = {EVENT_NamespaceRootReplaced, act->payload,
-                                            act->time_ms};
+    const struct validator_change change = validator_change_of(act, EVENT_NamespaceRootReplaced);
 
     if (!act->is_config)
         return OUTCOME_NOT_ALONE;

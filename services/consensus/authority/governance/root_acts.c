@@ -25,7 +25,7 @@ enum outcome root_acts_judge(const struct act *act)
 {
     const struct authority *authority = act->authority;
     const struct payload_RootActsApproved *asked = &act->payload->RootActsApproved;
-    const struct validator_change change = {EVENT_RootActsApproved, act->payload, act->time_ms};
+    const struct validator_change change = validator_change_of(act, EVENT_RootActsApproved);
 
     if (act->position != 0 || !span_eq(asked->name, act->space_name))
         return OUTCOME_BAD_PAYLOAD;
@@ -33,8 +33,7 @@ enum outcome root_acts_judge(const struct act *act)
         return OUTCOME_NOT_JOINT;
     if (asked->number != authority->n_root_changes[act->space] + 1)
         return OUTCOME_ROOT_CHANGED;
-    const enum outcome outcome = validators_check_approval(authority->validators, &change,
-                                                           asked->expires_at_ms, asked->approvals);
+    const enum outcome outcome = validators_check_approval(authority, &change);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
     const struct hash found = bundle_acts_hash(act->whole_bundle);

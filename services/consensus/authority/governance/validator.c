@@ -1,6 +1,7 @@
 #include "services/consensus/authority/governance/validator.h"
 
 #include "common/pure/base/hash.h"
+#include "common/pure/governance/rules.h"
 #include "services/consensus/authority/governance/validator_plan.h"
 
 #define SEAT_TAG "apm2/validator/1"
@@ -133,12 +134,12 @@ static enum outcome change_set(const struct act *act, enum event_type type)
 {
     struct authority *authority = act->authority;
     struct validators *validators = authority->validators;
-    const struct validator_change change = {type, act->payload, act->time_ms};
+    const struct validator_change change = validator_change_of(act, type);
     struct validator_plan plan = {.has_seat = false};
 
     if (!act->is_config)
         return OUTCOME_NOT_ALONE;
-    enum outcome outcome = validators_plan(validators, &change, &plan);
+    enum outcome outcome = validators_plan(authority, &change, &plan);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
     uint32_t place = validators_place(validators, &plan);
@@ -146,8 +147,9 @@ static enum outcome change_set(const struct act *act, enum event_type type)
     validators->newcomer = plan.has_seat ? place + 1 : 0;
     validators->has_new_t0 = plan.t0.n > 0;
     if (validators->has_new_t0) {
-        retire(authority, (struct former){.replaced = t0_digest(&validators->t0),
-                                          .retired_at_ms = act->time_ms});
+        const struct key key =
+            authority->rules >= RULES_VOIDING ? joint_root_key : (struct key){{0}};
+        retire(authority, (struct former){key, t0_digest(&validators->t0), act->time_ms});
         validators->t0 = plan.t0;
         put_t0(authority);
     }
@@ -361,13 +363,12 @@ enum outcome validator_add(const struct act *act)
     struct authority *authority = act->authority;
     struct validators *validators = authority->validators;
     const struct payload_ValidatorAdded *asked = &act->payload->ValidatorAdded;
-    const struct validator_change change = {EVENT_ValidatorAdded, act->payload, act->time_ms};
+    const struct validator_change change = validator_change_of(act, EVENT_ValidatorAdded);
     struct seat seat;
 
     enum outcome outcome = judge_card(validators, asked->card, &seat);
     if (outcome == OUTCOME_APPLIED)
-        outcome =
-            validators_check_approval(validators, &change, asked->expires_at_ms, asked->approvals);
+        outcome = validators_check_approval(authority, &change);
     if (outcome == OUTCOME_APPLIED && !has_room(validators, name_span(&seat.id), act->time_ms))
         outcome = OUTCOME_CANDIDATES_FULL;
     if (outcome != OUTCOME_APPLIED)

@@ -28,8 +28,15 @@ struct validator_change {
     enum event_type type;
     const union event_payload *payload;
     uint64_t time_ms;
+    const struct hash *chain;
 };
-enum outcome validators_judge(const struct validators *validators,
+static inline struct validator_change validator_change_of(const struct act *act,
+                                                          enum event_type type)
+{
+    return (struct validator_change){type, act->payload, act->time_ms,
+                                     &act->whole_bundle->body.chain};
+}
+enum outcome validators_judge(const struct authority *authority,
                               const struct validator_change *change, struct members *ret_next);
 
 /* The set as the state has it now. */

@@ -2,6 +2,7 @@
 
 #include "common/pure/base/must.h"
 #include "common/pure/governance/electorate.h"
+#include "services/consensus/authority/governance/voids.h"
 
 /* ---- cards ---- */
 
@@ -93,9 +94,10 @@ bool seat_comes_before(struct span a, struct span b)
 
 /* ---- judging ---- */
 
-static bool is_approved(const struct validators *validators, const struct validator_change *change,
-                        struct span approvals)
+static struct support count_support(const struct validators *validators,
+                                    const struct validator_change *change)
 {
+    union event_payload payload = *change->payload;
     struct key keys[VALIDATORS_MAX];
     struct electorate electorate = {
         .t0 = &validators->t0, .validators = keys, .n_validators = validators->n};
@@ -110,19 +112,27 @@ static bool is_approved(const struct validators *validators, const struct valida
                            parameter_is_rewind(change->payload->ParameterChanged.assignment);
     for (uint32_t i = 0; i < validators->n; i++)
         keys[i] = validators->seats[i].member.key;
-    struct support support = electorate_count(&electorate, change->type, approvals);
-    return support_suffices(&support);
+    return electorate_count(&electorate, change->type, *approvals_of(change->type, &payload));
 }
 
-enum outcome validators_check_approval(const struct validators *validators,
-                                       const struct validator_change *change,
-                                       uint64_t expires_at_ms, struct span approvals)
+enum outcome validators_check_approval(const struct authority *authority,
+                                       const struct validator_change *change)
 {
+    const uint64_t expires_at_ms = approval_expires_at(change->type, change->payload);
+
     if (change->time_ms >= expires_at_ms)
         return OUTCOME_APPROVAL_EXPIRED;
     if (expires_at_ms > change->time_ms + APPROVAL_LIFE_MAX_MS)
         return OUTCOME_APPROVAL_TOO_LONG;
-    return is_approved(validators, change, approvals) ? OUTCOME_APPLIED : OUTCOME_NOT_APPROVED;
+    const struct hash id = approval_content(change->chain, change->type, change->payload);
+    if (voids_have(authority, &id, change->time_ms))
+        return OUTCOME_PROPOSAL_VOID;
+    struct support support = count_support(authority->validators, change);
+    if (support.t0_needed > 0 && authority_is_bound_to_former_t0(authority, expires_at_ms)) {
+        support.t0 = 0;
+        return support_suffices(&support) ? OUTCOME_APPLIED : OUTCOME_ROOT_SET_REPLACED;
+    }
+    return support_suffices(&support) ? OUTCOME_APPLIED : OUTCOME_NOT_APPROVED;
 }
 
 /* The seat that the approvals are about. */
@@ -134,10 +144,11 @@ static bool is_in_force(const struct validators *validators, uint32_t at,
 
 /* Whoever was approved and never came. The set stays as it is, but a block of its own makes sure
  * that all nodes stop letting it in at once. */
-static enum outcome plan_withdrawal(const struct validators *validators,
+static enum outcome plan_withdrawal(const struct authority *authority,
                                     const struct validator_change *change,
                                     struct validator_plan *plan)
 {
+    const struct validators *validators = authority->validators;
     const struct payload_ValidatorRemoved *asked = &change->payload->ValidatorRemoved;
 
     plan->leaves = validators->n;
@@ -146,20 +157,21 @@ static enum outcome plan_withdrawal(const struct validators *validators,
         !hash_eq(&validators->candidates[plan->candidate].member.instance, &asked->replaces))
         return OUTCOME_VALIDATOR_NOT_FOUND;
     plan->ends_candidacy = true;
-    return validators_check_approval(validators, change, asked->expires_at_ms, asked->approvals);
+    return validators_check_approval(authority, change);
 }
 
-static enum outcome plan_removal(const struct validators *validators,
+static enum outcome plan_removal(const struct authority *authority,
                                  const struct validator_change *change, struct validator_plan *plan)
 {
+    const struct validators *validators = authority->validators;
     const struct payload_ValidatorRemoved *asked = &change->payload->ValidatorRemoved;
 
     plan->leaves = seat_find(validators->seats, validators->n, asked->id);
     if (!is_in_force(validators, plan->leaves, &asked->replaces))
-        return plan_withdrawal(validators, change, plan);
+        return plan_withdrawal(authority, change, plan);
     if (validators->n <= VALIDATORS_MIN)
         return OUTCOME_VALIDATORS_TOO_FEW;
-    return validators_check_approval(validators, change, asked->expires_at_ms, asked->approvals);
+    return validators_check_approval(authority, change);
 }
 
 /* A seat that comes, beside those that stay. */
@@ -175,10 +187,11 @@ enum outcome validators_check_card(const struct validators *validators,
 }
 
 /* The same validator with another key, or with another record of what it signed. */
-static enum outcome plan_replacement(const struct validators *validators,
+static enum outcome plan_replacement(const struct authority *authority,
                                      const struct validator_change *change,
                                      struct validator_plan *plan)
 {
+    const struct validators *validators = authority->validators;
     /* Both have the same fields. */
     const struct payload_ValidatorKeyRotated *asked = &change->payload->ValidatorKeyRotated;
     bool is_rotation = change->type == EVENT_ValidatorKeyRotated;
@@ -196,13 +209,14 @@ static enum outcome plan_replacement(const struct validators *validators,
     enum outcome outcome = validators_check_card(validators, &card, plan->leaves);
     if (outcome != OUTCOME_APPLIED)
         return outcome;
-    return validators_check_approval(validators, change, asked->expires_at_ms, asked->approvals);
+    return validators_check_approval(authority, change);
 }
 
-static enum outcome plan_root_set(const struct validators *validators,
+static enum outcome plan_root_set(const struct authority *authority,
                                   const struct validator_change *change,
                                   struct validator_plan *plan)
 {
+    const struct validators *validators = authority->validators;
     const struct payload_RootSetChanged *asked = &change->payload->RootSetChanged;
     const struct hash in_force = t0_digest(&validators->t0);
 
@@ -214,7 +228,7 @@ static enum outcome plan_root_set(const struct validators *validators,
     const struct hash next = t0_digest(&plan->t0);
     if (hash_eq(&next, &in_force) || was_replaced(validators, &next))
         return OUTCOME_ROOT_SET_USED;
-    return validators_check_approval(validators, change, asked->expires_at_ms, asked->approvals);
+    return validators_check_approval(authority, change);
 }
 
 /* Nobody else could know that block's id when the statement was signed. */
@@ -252,19 +266,21 @@ static enum outcome plan_entry(const struct validators *validators,
                : validators_check_card(validators, &card, validators->n);
 }
 
-enum outcome validators_plan(const struct validators *validators,
+enum outcome validators_plan(const struct authority *authority,
                              const struct validator_change *change, struct validator_plan *ret_plan)
 {
+    const struct validators *validators = authority->validators;
+
     if (!validators_may_retire(validators, change->time_ms))
         return OUTCOME_STATE_FULL;
     if (change->type == EVENT_ValidatorRemoved)
-        return plan_removal(validators, change, ret_plan);
+        return plan_removal(authority, change, ret_plan);
     if (change->type == EVENT_EpochChanged)
         return plan_entry(validators, change, ret_plan);
     if (change->type == EVENT_RootSetChanged)
-        return plan_root_set(validators, change, ret_plan);
+        return plan_root_set(authority, change, ret_plan);
     MUST(change->type == EVENT_ValidatorKeyRotated || change->type == EVENT_ValidatorReinstated);
-    return plan_replacement(validators, change, ret_plan);
+    return plan_replacement(authority, change, ret_plan);
 }
 
 /* ---- the set ---- */
@@ -289,11 +305,12 @@ uint32_t validators_place(const struct validators *validators, const struct vali
     return at;
 }
 
-enum outcome validators_judge(const struct validators *validators,
+enum outcome validators_judge(const struct authority *authority,
                               const struct validator_change *change, struct members *ret_next)
 {
+    const struct validators *validators = authority->validators;
     struct validator_plan plan = {.has_seat = false};
-    enum outcome outcome = validators_plan(validators, change, &plan);
+    enum outcome outcome = validators_plan(authority, change, &plan);
     uint32_t place = plan.has_seat ? validators_place(validators, &plan) : VALIDATORS_MAX;
 
     if (outcome != OUTCOME_APPLIED)

@@ -21,7 +21,7 @@ struct validator_plan {
 };
 
 /* ret_plan is meaningful when APPLIED. MUST: the type changes the set. */
-enum outcome validators_plan(const struct validators *validators,
+enum outcome validators_plan(const struct authority *authority,
                              const struct validator_change *change,
                              struct validator_plan *ret_plan);
 
@@ -31,9 +31,9 @@ uint32_t validators_place(const struct validators *validators, const struct vali
 /* May this card stand beside all others but that of `leaves`? */
 enum outcome validators_check_card(const struct validators *validators,
                                    const struct wire_card *card, uint32_t leaves);
-enum outcome validators_check_approval(const struct validators *validators,
-                                       const struct validator_change *change,
-                                       uint64_t expires_at_ms, struct span approvals);
+/* The checks that all proposals have in common. MUST: the type needs approval. */
+enum outcome validators_check_approval(const struct authority *authority,
+                                       const struct validator_change *change);
 
 /* Is there a place for one former key more? */
 bool validators_may_retire(const struct validators *validators, uint64_t time_ms);

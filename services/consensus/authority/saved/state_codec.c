@@ -5,7 +5,7 @@
 #include "services/consensus/authority/governance/observations.h"
 #include "services/consensus/authority/state/token.h"
 
-CODEC_COVERS(struct authority, 20312);
+CODEC_COVERS(struct authority, 20344);
 CODEC_COVERS(struct tokens, 33320);
 CODEC_COVERS(struct ledger_head, 2176);
 
@@ -133,6 +133,8 @@ void state_codec(struct codec *codec, struct authority *authority, struct ledger
     if (authority->rules >= RULES_CHOSEN_REVISIONS && authority->tokens->is_raise_due)
         codec_u64(codec, &authority->tokens->chosen_offset);
     validators_codec(codec, authority->validators);
+    if (authority->rules >= RULES_VOIDING)
+        voids_codec(codec, &authority->validators->voids);
     table_sizes_codec(codec, authority);
     if (!codec_is_good(codec))
         return;

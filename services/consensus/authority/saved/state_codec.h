@@ -50,5 +50,6 @@ void leases_codec(struct codec *codec, struct authority *authority);       /* an
 void objects_codec(struct codec *codec, struct authority *authority);
 void types_codec(struct codec *codec, struct authority *authority);
 void validators_codec(struct codec *codec, struct validators *validators);
+void voids_codec(struct codec *codec, struct voids *voids);
 
 #endif

@@ -1,7 +1,7 @@
 #include "services/consensus/authority/saved/state_codec.h"
 #include "services/consensus/authority/state/validator_set.h"
 
-CODEC_COVERS(struct validators, 414456);
+CODEC_COVERS(struct validators, 455424);
 
 static void seats_codec(struct codec *codec, struct seat *seats, uint32_t *n, uint32_t max)
 {
@@ -39,6 +39,15 @@ static void t0_codec(struct codec *codec, struct t0_set *t0)
     codec_count(codec, &t0->threshold, t0->n);
     for (uint32_t i = 0; i < t0->n; i++)
         codec_key(codec, &t0->keys[i]);
+}
+
+void voids_codec(struct codec *codec, struct voids *voids)
+{
+    codec_count(codec, &voids->n, VOIDS_MAX);
+    for (uint32_t i = 0; i < voids->n && codec_is_good(codec); i++) {
+        codec_hash(codec, &voids->list[i].proposal);
+        codec_u64(codec, &voids->list[i].at_ms);
+    }
 }
 
 /* Without `version`: it counts recoveries that one node saw and another did not. */

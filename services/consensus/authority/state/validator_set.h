@@ -17,7 +17,9 @@
 #define FORMER_VALIDATORS_MAX 4096u
 
 struct former {
-    struct key key;       /* a validator's or a candidate's; zero: none went */
+    /* A validator's or a candidate's; zero: none went. From RULES_VOIDING on, a T0 set has
+     * joint_root_key here. */
+    struct key key;
     struct hash replaced; /* the instance of a card, or the digest of a T0 set */
     uint64_t retired_at_ms;
 };
@@ -32,6 +34,17 @@ struct seat {
     uint8_t card[CARD_BYTES_MAX]; /* a card record */
 };
 
+/* The proposals that T0 has voided (governance/voids.h), in that order. */
+#define VOIDS_MAX 1024u
+
+struct voids {
+    uint32_t n;
+    struct voided {
+        struct hash proposal;
+        uint64_t at_ms;
+    } list[VOIDS_MAX];
+};
+
 struct validators {
     uint64_t version; /* counts the changes */
     uint32_t n, n_candidates;
@@ -39,6 +52,7 @@ struct validators {
     struct seat seats[VALIDATORS_MAX]; /* in the order of their ids, as far as these are known */
     struct seat candidates[CANDIDATES_MAX];
     struct former former[FORMER_VALIDATORS_MAX]; /* a ring */
+    struct voids voids;
     struct t0_set t0;
     bool has_new_t0;                   /* by the last change of the set */
     uint32_t newcomer;                 /* likewise: as in struct members */

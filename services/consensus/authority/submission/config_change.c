@@ -19,7 +19,7 @@ static enum outcome judge_kind(const struct authority *authority, const struct b
     else if (change->type == EVENT_ParameterChanged)
         outcome = parameter_judge(authority, change);
     else
-        return validators_judge(authority->validators, change, ret_next);
+        return validators_judge(authority, change, ret_next);
     if (outcome == OUTCOME_APPLIED) {
         validators_members(authority->validators, ret_next);
         ret_next->t0 = (struct t0_set){.n = 0};
@@ -57,6 +57,7 @@ enum outcome authority_judge_change(const struct authority *authority,
     struct admit_fault fault = admit_event(authority, bytes, &event);
     if (fault.code != OUTCOME_APPLIED || !event_changes_set(event.type))
         return OUTCOME_NOT_ALONE;
-    const struct validator_change change = {event.type, &event.payload, time_ms};
+    const struct validator_change change = {event.type, &event.payload, time_ms,
+                                            &bundle->body.chain};
     return judge(authority, bundle, &change, ret_next);
 }

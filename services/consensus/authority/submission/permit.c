@@ -5,6 +5,7 @@
 #include "services/consensus/authority/apply/admit.h"
 #include "services/consensus/authority/apply/key_name.h"
 #include "services/consensus/authority/apply/object_write.h"
+#include "services/consensus/authority/governance/proposal_void.h"
 #include "services/consensus/authority/governance/root_acts.h"
 #include "services/consensus/authority/apply/step_admit.h"
 #include "services/consensus/authority/apply/step_take.h"
@@ -65,11 +66,9 @@ static enum outcome judge_consent(const struct act *act)
 
 static enum outcome judge_candidate(const struct act *act)
 {
-    const struct payload_ValidatorAdded *asked = &act->payload->ValidatorAdded;
-    const struct validator_change change = {EVENT_ValidatorAdded, act->payload, act->time_ms};
+    const struct validator_change change = validator_change_of(act, EVENT_ValidatorAdded);
 
-    return validators_check_approval(act->authority->validators, &change, asked->expires_at_ms,
-                                     asked->approvals);
+    return validators_check_approval(act->authority, &change);
 }
 
 static struct judgement judge(struct act act, struct span bytes)
@@ -97,8 +96,14 @@ static struct judgement judge(struct act act, struct span bytes)
                               event_right(event.type) == EVENT_SchemaRegistered};
 }
 
-/* T0's approval is the right to all events of the bundle. */
-static void permit_root_acts(struct act act, struct permit *ret_permit)
+static bool opens_with_approval(const struct authority *authority, const struct bundle_view *bundle)
+{
+    return root_acts_open(authority, bundle) || (authority_next_rules(authority) >= RULES_VOIDING &&
+                                                 bundle_first_type(bundle) == EVENT_ProposalVoided);
+}
+
+/* T0's approval in the first event is the right to all events of the bundle. */
+static void permit_approved(struct act act, struct permit *ret_permit)
 {
     const struct bundle_view *bundle = act.whole_bundle;
     UNCLEARED struct admit_event event;
@@ -108,13 +113,20 @@ static void permit_root_acts(struct act act, struct permit *ret_permit)
         admit_event(act.authority, bytes, &event).code != OUTCOME_APPLIED)
         return;
     act.payload = &event.payload;
-    const enum outcome outcome = root_acts_judge(&act);
+    const enum outcome outcome =
+        event.type == EVENT_ProposalVoided ? proposal_void_judge(&act) : root_acts_judge(&act);
     if (outcome == OUTCOME_APPLIED)
         return;
     ret_permit->verdict = PERMIT_NONE;
     ret_permit->position = 0;
     memset(ret_permit->codes, OUTCOME_NOT_APPROVED, bundle->events.n);
     ret_permit->codes[0] = (uint8_t)outcome;
+}
+
+/* These outcomes tell nothing about the namespace. */
+static bool is_about_t0(enum outcome code)
+{
+    return code == OUTCOME_PROPOSAL_VOID || code == OUTCOME_ROOT_SET_REPLACED;
 }
 
 void authority_permit(const struct authority *authority, const struct bundle_view *bundle,
@@ -133,8 +145,8 @@ void authority_permit(const struct authority *authority, const struct bundle_vie
     size_t cursor = 0;
 
     ret_permit->verdict = PERMIT_ORDER;
-    if (act.space != SLOT_NONE && root_acts_open(authority, bundle)) {
-        permit_root_acts(act, ret_permit);
+    if (act.space != SLOT_NONE && opens_with_approval(authority, bundle)) {
+        permit_approved(act, ret_permit);
         return;
     }
     if (act.actor == SLOT_NONE || act.space == SLOT_NONE)
@@ -152,7 +164,8 @@ void authority_permit(const struct authority *authority, const struct bundle_vie
         if (n_denied == 1 || (found.has_content && !denies_content))
             ret_permit->position = i;
         denies_content |= found.has_content;
-        ret_permit->codes[i] = (uint8_t)(may_read ? found.code : OUTCOME_NO_RIGHT);
+        ret_permit->codes[i] =
+            (uint8_t)(may_read || is_about_t0(found.code) ? found.code : OUTCOME_NO_RIGHT);
     }
     if (n_denied == bundle->events.n)
         ret_permit->verdict = PERMIT_NONE;

@@ -28,7 +28,8 @@ struct permit {
 
 /* Leaves to authority_admit a bundle whose signer is no actor or whose namespace is unknown, and
  * events that are malformed. A signer that may not read the namespace gets only NO_RIGHT. The acts
- * of a joint root are judged by their RootActsApproved alone, whoever has signed them. */
+ * of a joint root are judged by their RootActsApproved alone, and a void by its approvals, whoever
+ * has signed them. */
 void authority_permit(const struct authority *authority, const struct bundle_view *bundle,
                       uint64_t time_ms, struct permit *ret_permit);
 

@@ -5,6 +5,7 @@
 
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/log.h"
+#include "services/consensus/replica/voids_json.h"
 
 static json_t *key_json(const struct key *key)
 {
@@ -44,13 +45,13 @@ enum apm_err query_members(const struct reads *reads, struct query_args *args, s
     if (objects_check_space(reads, name, ret_body) != APM_OK)
         return APM_ERR_NOT_FOUND;
     const struct span space = log_text(name);
-    return admin_body(
-        json_pack("{s:b,s:I,s:o,s:o,s:o,s:I,s:I}", "joint", authority_is_joint(authority, space),
-                  "root_changes", (json_int_t)authority_root_changes(authority, space), "t0",
-                  t0_to_json(authority_t0(authority)), "validators",
-                  validators_json(reads->roster->members), "approved_keys",
-                  grants_json(authority, space, json_object_get(query_json(args), "ids")),
-                  "time_ms", (json_int_t)authority_time_ms(authority), "height",
-                  (json_int_t)replica_height(reads->replica)),
-        ret_body);
+    json_t *body = json_pack(
+        "{s:b,s:I,s:o,s:o,s:o,s:I,s:I}", "joint", authority_is_joint(authority, space),
+        "root_changes", (json_int_t)authority_root_changes(authority, space), "t0",
+        t0_to_json(authority_t0(authority)), "validators", validators_json(reads->roster->members),
+        "approved_keys", grants_json(authority, space, json_object_get(query_json(args), "ids")),
+        "time_ms", (json_int_t)authority_time_ms(authority), "height",
+        (json_int_t)replica_height(reads->replica));
+    voids_json_add(authority, body);
+    return admin_body(body, ret_body);
 }

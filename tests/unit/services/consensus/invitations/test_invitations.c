@@ -57,8 +57,9 @@ static enum apm_err spend(const struct hash *secret, const struct card *card, ui
 {
     struct invitation *invitation = invitations_find(list, secret, now_ms);
 
-    return invitation == NULL ? APM_ERR_NOT_FOUND
-                              : invitations_spend(list, invitation, card, now_ms, &detail);
+    return invitation == NULL
+               ? APM_ERR_NOT_FOUND
+               : invitations_spend(list, invitation, card, now_ms + REQUEST_LIFE_MS, &detail);
 }
 
 START_TEST(the_first_card_spends_it)
