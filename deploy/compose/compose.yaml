@@ -627,7 +627,7 @@ services:
     tmpfs: [/tmp]
     depends_on:
       genesis: {condition: service_completed_successfully}
-  gateway:
+  gateway: &gateway
     <<: *service
     profiles: [gateway]
     command: [apm2-gateway]
@@ -637,6 +637,7 @@ services:
       APM2_HEALTH_ADDRESS: "::"
       APM2_GENESIS: /var/lib/apm2-gateway/genesis.json
       APM2_GATEWAY_LISTEN: https://[::]:2379
+      APM2_GATEWAY_URLS: ${APM2_GATEWAY_URLS:-}
       APM2_GATEWAY_CALLERS: /var/lib/apm2-gateway/callers
       APM2_GATEWAY_TLS_CERTIFICATE: /var/lib/apm2-gateway/tls.crt
       APM2_GATEWAY_TLS_KEY: /var/lib/apm2-gateway/tls.key
@@ -645,6 +646,10 @@ services:
     depends_on:
       gateway-setup: {condition: service_completed_successfully}
     healthcheck: {<<: *health, test: [CMD, http-ok, "9475", /livez]}
+  gateway2:
+    <<: *gateway
+    profiles: [gateway2]
+    ports: ["127.0.0.1:${APM2_HTTPS_PORT_2:-2381}:2379"]
 
 volumes:
   alert-config: {} # empty: APM2_ALERT_CONFIG puts a folder in its place

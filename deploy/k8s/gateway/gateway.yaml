@@ -11,6 +11,7 @@ kind: Deployment
 metadata: {name: gateway}
 spec:
   replicas: 2
+  strategy: {rollingUpdate: {maxUnavailable: 0}} # a pod stops only once a new one has loaded
   selector: {matchLabels: {app: apm2-gateway}}
   template:
     metadata: {labels: {app: apm2-gateway}}
@@ -49,7 +50,12 @@ spec:
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           command: [sync-callers, /callers, /run/apm2/callers]
-          startupProbe: {exec: {command: [test, -d, /run/apm2/callers]}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 60}
+          # The gateway's readiness waits only for the mirrors of the callers that it starts with.
+          startupProbe:
+            exec: {command: [sh, -c, 'cd /run/apm2/callers && for f in /callers/*.json; do [ ! -e "$f" ] || [ -e "${f##*/}" ] || exit 1; done']}
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 60
           resources: *small
           securityContext: *limits
           volumeMounts:
@@ -72,6 +78,8 @@ spec:
             - {name: metrics, containerPort: 9475}
           livenessProbe: {httpGet: {path: /livez, port: 9475}, initialDelaySeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: /readyz, port: 9475}, periodSeconds: 5, timeoutSeconds: 5}
+          # The Service goes on sending it new connections for a moment.
+          lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}
           resources: {requests: {cpu: 100m, memory: 128Mi}}
           securityContext: *limits
           volumeMounts:

@@ -73,6 +73,12 @@ spec:
           {{- include "apm2.container" (list . "apm2" "others") | nindent 10 }}
           restartPolicy: Always
           command: [sync-callers, /callers, /run/apm2/callers]
+          # The gateway's readiness waits only for the mirrors of the callers that it starts with.
+          startupProbe:
+            exec: {command: [sh, -c, 'cd /run/apm2/callers && for f in /callers/*.json; do [ ! -e "$f" ] || [ -e "${f##*/}" ] || exit 1; done']}
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 60
           volumeMounts:
             - {name: run, mountPath: /run/apm2}
             - {name: callers, mountPath: /callers}
