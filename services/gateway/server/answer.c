@@ -37,6 +37,8 @@ void answer_count(struct exchange *exchange, unsigned status)
                                              : LABEL_server_error;
 
     exchange->status = status;
+    if (exchange->is_sent_away)
+        return;
     metric_add(metrics, METRIC_gateway_answers_total, class, 1);
     if (exchange->arrived_us != 0)
         metric_observe(metrics, METRIC_gateway_answer_time,

@@ -8,6 +8,7 @@
 
 #include "common/pure/base/list.h"
 #include "services/gateway/server/pending.h"
+#include "services/gateway/server/retries.h"
 #include "services/gateway/server/socket_address.h"
 #include "services/gateway/server/tls.h"
 #include "services/gateway/server/url.h"
@@ -70,6 +71,7 @@ struct connection {
     struct tls *tls;             /* NULL: plain */
     gnutls_session_t tls_session;
     struct list_link in_due; /* only for gRPC */
+    struct retries retries;  /* likewise */
     struct handshake handshake;
     struct hash fingerprint;       /* of the client's certificate */
     uint64_t certificate_ends_ms;  /* 0: not looked at yet */

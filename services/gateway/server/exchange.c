@@ -2,6 +2,7 @@
 
 #include "services/gateway/server/exchange.h"
 
+#include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
 #include "services/gateway/server/exchange_state.h"
 
@@ -124,4 +125,26 @@ bool exchange_is_ready(const struct exchange *exchange)
 struct apm2_cluster *exchange_cluster(const struct exchange *exchange)
 {
     return exchange->server->cluster;
+}
+
+void exchange_note_attempt(struct exchange *exchange, uint64_t digest)
+{
+    if (exchange_is_grpc(exchange))
+        retries_note_arrival(&exchange->connection->retries,
+                             (struct retried_call){digest, exchange->client_deadline_ms},
+                             clock_mono_ms());
+}
+
+void exchange_note_sent_away(struct exchange *exchange, uint64_t digest)
+{
+    exchange->is_sent_away = true;
+    if (exchange_is_grpc(exchange))
+        retries_note_refusal(&exchange->connection->retries,
+                             (struct retried_call){digest, exchange->client_deadline_ms},
+                             clock_mono_ms());
+}
+
+bool exchange_client_is_stuck(const struct exchange *exchange)
+{
+    return retries_is_stuck(&exchange->connection->retries, clock_mono_ms());
 }

@@ -111,6 +111,15 @@ void exchange_answer_bytes(struct exchange *exchange, unsigned status, const cha
 void exchange_refuse(struct exchange *exchange, enum exchange_refusal_kind kind, const char *format,
                      ...) __attribute__((format(printf, 3, 4)));
 
+/* ---- sending a client to another gateway ---- */
+
+/* All attempts of one call have the same digest. Each that may be sent away is noted once. */
+void exchange_note_attempt(struct exchange *exchange, uint64_t digest);
+/* Before the error that does it, which then does not count as a failure of the gateway. */
+void exchange_note_sent_away(struct exchange *exchange, uint64_t digest);
+/* Its calls keep coming back, so no other gateway serves it. This is only known for gRPC. */
+bool exchange_client_is_stuck(const struct exchange *exchange);
+
 /* ---- streams ---- */
 
 struct stream_options {

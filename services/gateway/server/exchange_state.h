@@ -33,8 +33,9 @@ struct exchange {
     char *arguments[EXCHANGE_ARGUMENTS_MAX];
     json_t *query, *json;
     struct buf body;
-    uint64_t n_received; /* bytes of the body, also those that were dropped */
-    uint64_t arrived_us; /* 0: its handler has not run */
+    uint64_t n_received;         /* bytes of the body, also those that were dropped */
+    uint64_t arrived_us;         /* 0: its handler has not run */
+    uint64_t client_deadline_ms; /* 0: the client has named none */
     struct list_link in_queue;
     uint64_t queued_ms;
     uint64_t n_expected; /* bytes of the body, at most */
@@ -55,6 +56,7 @@ struct exchange {
 
     struct buf headers; /* name and value of each, with a 0 after both */
     unsigned status;
+    bool is_sent_away;
 
     /* A stream, or a large answer. */
     struct list backlog;

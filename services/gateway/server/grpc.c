@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
 #include "services/gateway/server/admission.h"
@@ -37,8 +38,8 @@ enum {
 };
 
 static const char *const header_names[GRPC_HEADERS] = {
-    ":method",       ":scheme",      ":path",         ":authority", "content-type",
-    "grpc-encoding", "grpc-timeout", "authorization", "token",      "hasleader"};
+    ":method",      ":scheme",       ":path", ":authority", "content-type",      "grpc-encoding",
+    "grpc-timeout", "authorization", "token", "hasleader",  "client-api-version"};
 
 static struct grpc_call *call_of(const struct exchange *exchange)
 {
@@ -255,12 +256,14 @@ static void set_deadline(struct grpc_call *call, const char *text)
                  {'m', 1, 1},       {'u', 1, 1000},  {'n', 1, 1000000}};
     size_t n_digits = strspn(text, "0123456789");
 
-    for (size_t i = 0; i < N_ELEMENTS(units) && n_digits > 0 && n_digits <= 8; i++)
-        if (text[n_digits] ==
-            units[i].unit) /* rounded up, so that the client's own deadline comes first */
-            timer_set(&call->deadline, call->exchange->server,
-                      strtoull(text, NULL, 10) * units[i].times / units[i].per + 2, on_deadline,
-                      call->exchange);
+    for (size_t i = 0; i < N_ELEMENTS(units) && n_digits > 0 && n_digits <= 8; i++) {
+        if (text[n_digits] != units[i].unit)
+            continue;
+        /* Rounded up, so that the client's own deadline comes first. */
+        const uint64_t left_ms = strtoull(text, NULL, 10) * units[i].times / units[i].per + 2;
+        call->exchange->client_deadline_ms = clock_mono_ms() + left_ms;
+        timer_set(&call->deadline, call->exchange->server, left_ms, on_deadline, call->exchange);
+    }
 }
 
 static bool find_route(struct exchange *exchange, const char *path)

@@ -29,6 +29,7 @@ enum grpc_header {
     GRPC_AUTHORIZATION,
     GRPC_TOKEN,
     GRPC_HAS_LEADER,
+    GRPC_CLIENT_VERSION,
     GRPC_HEADERS
 };
 

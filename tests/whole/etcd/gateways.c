@@ -70,6 +70,8 @@ void gateway_draw_settings(struct gateway *gateway)
         gateway->cramped_until_us = NEVER;
     if (gateway->timeout_ms > 0)
         buf_printf(&text, "gateway_timeout: %ums\n", gateway->timeout_ms);
+    if (gateway == &gateways[0]) /* so this one sends clients away while it loads */
+        buf_text(&text, "gateway_urls: \"http://g1:2379, http://g2:2379\"\n");
     buf_printf(&text, "node: %s\nrun_dir: /%s\n", run.sites[gateway - gateways].host->name, name);
     buf_text(&text, "gateway_callers: " CALLERS_DIR "\ngenesis: " GENESIS_PATH "\n");
     disk_put(gateway->host->disk, SETTINGS_PATH, buf_str(&text));

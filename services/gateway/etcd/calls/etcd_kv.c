@@ -28,6 +28,7 @@ static void run(struct exchange *exchange, const ProtobufCMessageDescriptor *typ
     struct job *job = exchange_keep(exchange, sizeof(*job), release);
 
     etcd_request_begin(&job->request, exchange);
+    job->request.is_one_run = true;
     const void *message = etcd_request_read(&job->request, type);
     if (message != NULL)
         etcd_run_start(&job->run, &job->request, message, on_done);

@@ -12,12 +12,14 @@
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
 #include "services/gateway/etcd/calls/etcd_handlers.h"
+#include "services/gateway/etcd/request/etcd_redirect.h"
 #include "services/gateway/etcd/steps/etcd_watcher.h"
 
 #define NO_WATCH_ID (-1)
 #define WISHES_MAX 128u
 #define WISH_BYTES 2048u /* counted for each that waits */
 #define PROGRESS_EVERY_MS 5000u
+#define LOAD_PAUSE_MS 50u
 
 enum wish_kind { WISH_CREATE, WISH_CANCEL, WISH_PROGRESS, WISH_COMPACTED };
 
@@ -46,6 +48,8 @@ struct job {
     bool is_progress_due;
     bool has_progress; /* at the last look, every watcher had reached `progress_revision` */
     struct etcd_wait tick_sync;
+    struct etcd_redirect redirect; /* while a watcher waits for the mirror */
+    struct timer look, hold;
 };
 
 static struct etcd_watcher *watcher_of(struct list_link *link)
@@ -83,6 +87,8 @@ static void release(void *state)
     etcd_wait_cancel(&job->tick_sync);
     timer_cancel(&job->tick);
     timer_cancel(&job->progress);
+    timer_cancel(&job->look);
+    timer_cancel(&job->hold);
     etcd_request_release(&job->request);
 }
 
@@ -179,9 +185,85 @@ static void on_ticked(void *state, const struct etcd_error *error)
     await_tick(job);
 }
 
-/* ---- watchers ---- */
+/* ---- while the mirror loads ---- */
 
 static void read_wishes(void *state);
+
+/* A client resumes a watch at another revision, so only the range identifies it. */
+static struct etcd_redirect begin_redirect(const struct etcd_watcher *watcher)
+{
+    const struct etcd_range *range = &watcher->feed.range;
+
+    return etcd_redirect_begin(watcher->request, ETCD_REDIRECT_WATCH,
+                               span_of_text(range->kind != ETCD_RANGE_EMPTY ? range->from : ""));
+}
+
+/* Even a watch that the ledger can feed catches up faster from another gateway's mirror. */
+static bool is_better_elsewhere(const struct job *job, const struct wish *wish)
+{
+    if (wish->kind != WISH_CREATE || wish->flaw != NULL)
+        return false;
+    const uint64_t after = wish->revision != 0 ? wish->revision - 1 : job->sync.revision;
+    const enum etcd_feed_outlook outlook = etcd_feed_outlook(&wish->watcher->feed, after);
+
+    return outlook == ETCD_FEED_SILENT ||
+           (outlook == ETCD_FEED_ON_LEDGER && after < job->sync.revision &&
+            etcd_redirect_is_invisible(&job->request));
+}
+
+/* This comes before the watch is confirmed: JSON can still give a status then, and jetcd would
+ * resume a confirmed watch at the present revision. False: the stream has ended, or its wishes wait
+ * for a short load. */
+static bool may_fulfil(struct job *job)
+{
+    for (struct list_link *link = job->asked.first; link != NULL; link = link->next) {
+        const struct wish *wish = OWNER_OF(link, struct wish, link);
+        if (!etcd_redirect_is_possible(&job->request) || !is_better_elsewhere(job, wish))
+            continue;
+        const struct etcd_redirect redirect = begin_redirect(wish->watcher);
+        if (exchange_client_is_stuck(job->request.exchange))
+            continue;
+        if (etcd_redirect_is_due(&job->request, &redirect))
+            etcd_redirect_send(&job->request, &redirect);
+        else
+            timer_start(&job->hold, job->request.caller, LOAD_PAUSE_MS, read_wishes, job);
+        return false;
+    }
+    return true;
+}
+
+static bool wants_to_leave(const struct etcd_watcher *watcher)
+{
+    return etcd_feed_awaits_load(&watcher->feed) &&
+           (watcher->has_run || etcd_redirect_is_invisible(watcher->request));
+}
+
+static void look_at_load(void *state)
+{
+    struct job *job = state;
+    struct list_link *link = job->watchers.first;
+
+    while (link != NULL && !wants_to_leave(watcher_of(link)))
+        link = link->next;
+    if (link == NULL)
+        job->redirect.since_ms = 0;
+    else if (etcd_redirect_is_due(&job->request, &job->redirect))
+        etcd_redirect_send(&job->request, &job->redirect);
+    else
+        timer_start(&job->look, job->request.caller, LOAD_PAUSE_MS, look_at_load, job);
+}
+
+static void note_load(struct job *job, struct etcd_watcher *watcher)
+{
+    watcher->has_run |= !etcd_feed_awaits_load(&watcher->feed);
+    if (job->redirect.since_ms != 0 || !wants_to_leave(watcher) ||
+        !etcd_redirect_is_possible(&job->request))
+        return;
+    job->redirect = begin_redirect(watcher);
+    timer_start(&job->look, job->request.caller, LOAD_PAUSE_MS, look_at_load, job);
+}
+
+/* ---- watchers ---- */
 
 static struct etcd_watcher *find(const struct job *job, int64_t id)
 {
@@ -226,6 +308,7 @@ static void on_news(void *state)
     if (watcher->has_ended)
         return;
     enum etcd_feed_news news = etcd_watcher_send(watcher, &batch);
+    note_load(job, watcher);
     if (news == ETCD_FEED_FAILED) {
         fail_watcher(job, watcher, &batch.error);
     } else if (news == ETCD_FEED_COMPACTED) {
@@ -360,7 +443,7 @@ static void on_synced(void *state, const struct etcd_error *error)
     }
     if (error != NULL)
         etcd_request_fail(&job->request, error);
-    if (error != NULL || !etcd_request_begin_stream(&job->request, on_room))
+    if (error != NULL || !may_fulfil(job) || !etcd_request_begin_stream(&job->request, on_room))
         return;
     for (struct list_link *link = job->asked.first; link != NULL; link = link->next)
         fulfil(job, OWNER_OF(link, struct wish, link));

@@ -42,6 +42,8 @@
     X(WRONG_METHOD, 12, 405, "Method Not Allowed")                                                 \
     X(NO_LEADER, 14, 503, "etcdserver: no leader")                                                 \
     X(UNAVAILABLE, 14, 503, "apm2: unavailable: ")                                                 \
+    /* The Go client repeats a call that may write only after this text. */                        \
+    X(NOT_BEGUN, 14, 503, "there is no connection available")                                      \
     X(UNDECIDED, 14, 503, "etcdserver: request timed out")                                         \
     X(GRANT_ENDED, 14, 503, "apm2: the lease ended before its grant was confirmed")                \
     X(TOO_LATE, 14, 503, "apm2: the write came too late; check the clock of the gateway")          \

@@ -73,6 +73,7 @@ static void drop(struct etcd_mirror *mirror, const char *why, uint64_t pause_ms)
     mirror->probed_at = 0;
     mirror->dropped_ms = clock_mono_ms();
     mirror->pause_ms = pause_ms;
+    mirror->expected_ms = mirror->dropped_ms + ETCD_SHORT_LOAD_MS;
     tell_listeners(mirror);
     turn_in(mirror, 0);
 }
@@ -97,6 +98,7 @@ static void load_after(struct etcd_mirror *mirror, uint64_t pause_ms)
         clock_mono_ms() < mirror->dropped_ms + pause_ms)
         return;
     mirror->is_refused = false;
+    mirror->expected_ms = clock_mono_ms() + ETCD_SHORT_LOAD_MS;
     mirror->follower.wake = on_news;
     mirror->follower.state = mirror;
     etcd_load_start(&mirror->load, &mirror->follower);

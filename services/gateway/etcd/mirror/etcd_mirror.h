@@ -40,6 +40,11 @@ struct etcd_pin {
     uint64_t revision;
 };
 
+/* A caller that is added while the gateway runs gets longer, because all gateways load it at once.
+ */
+#define ETCD_SHORT_LOAD_MS 500u
+#define ETCD_NEW_CALLER_LOAD_MS 2000u
+
 /* Zeroed, it is off. */
 struct etcd_mirror {
     bool is_ready;
@@ -50,6 +55,7 @@ struct etcd_mirror {
     struct list listeners, pins;
     uint64_t probed_compaction;   /* as the last sync has read it */
     uint64_t unstored_compaction; /* the cluster had no room for its object */
+    uint64_t expected_ms;         /* a short load is over by then, and is worth waiting for */
 
     /* Set by etcd_mirrors.c. */
     struct list_link link;

@@ -82,6 +82,8 @@ void etcd_mirrors_add(struct etcd_mirrors *mirrors, struct etcd_mirror *mirror,
     mirror->has_grown = keep_budget;
     mirror->state = mirrors;
     etcd_mirror_tend(mirror);
+    if (mirrors->has_loaded)
+        mirror->expected_ms = clock_mono_ms() + ETCD_NEW_CALLER_LOAD_MS;
 }
 
 /* ---- reporting ---- */

@@ -17,6 +17,7 @@
 #define WINDOW_GROWTH 4u
 /* With more gaps, a window reads all changes in the folder that they have in common. */
 #define NAMES_MAX 384u
+#define NAMES_OF_RANGE_MAX 32u
 /* A put is told with the record that follows its own. */
 #define RECORDS_OF_A_PUT 2u
 
@@ -168,21 +169,23 @@ static void add_common_folder(struct etcd_past *past, const char *first, const c
 static bool open_window(struct etcd_past *past)
 {
     const size_t n_gaps = etcd_store_mark_gaps(&past->replay.store);
+    const bool is_by_name =
+        n_gaps <= (past->mirror->range != NULL ? NAMES_OF_RANGE_MAX : NAMES_MAX);
     const char *first = "", *last = "";
 
     if (n_gaps == 0)
         return false;
-    past->searches = mem_new(n_gaps <= NAMES_MAX ? n_gaps : 1, sizeof(*past->searches));
+    past->searches = mem_new(is_by_name ? n_gaps : 1, sizeof(*past->searches));
     for (const struct etcd_key *key = etcd_index_first(&past->replay.store.index); key != NULL;
          key = etcd_key_next(key)) {
         if (!key->has_gap)
             continue;
         first = first[0] != 0 ? first : key->name;
         last = key->name;
-        if (n_gaps <= NAMES_MAX)
+        if (is_by_name)
             add_search(past, key->name, false);
     }
-    if (n_gaps > NAMES_MAX)
+    if (!is_by_name)
         add_common_folder(past, first, last);
     return true;
 }
@@ -268,6 +271,14 @@ void etcd_past_start(struct etcd_past *past, struct etcd_follower *mirror)
     past->replay = follower_until(past, past->high);
     timer_start(&past->deadline, mirror->caller, ETCD_PAST_MS, finish, past);
     wake(past);
+}
+
+void etcd_past_start_at(struct etcd_past *past, struct etcd_follower *present, uint64_t revision)
+{
+    etcd_past_start(past, present);
+    past->phase = ETCD_PAST_REPLAYING;
+    past->low = revision;
+    past->replay.range = present->range;
 }
 
 /* ---- memory ---- */

@@ -41,6 +41,8 @@ struct etcd_past {
 };
 
 void etcd_past_start(struct etcd_past *past, struct etcd_follower *mirror);
+/* Only for the follower's range, and back to a given revision. The follower needs no watch. */
+void etcd_past_start_at(struct etcd_past *past, struct etcd_follower *present, uint64_t revision);
 void etcd_past_stop(struct etcd_past *past);
 
 /* What it has gathered so far, apart from the versions that the mirror has too. */

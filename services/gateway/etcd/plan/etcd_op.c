@@ -61,6 +61,17 @@ bool etcd_op_is_serializable(const struct etcd_op *op)
     return op->get.is_serializable || branches[0].n + branches[1].n > 0;
 }
 
+bool etcd_op_may_write(const struct etcd_op *op)
+{
+    const struct etcd_branch branches[] = {op->txn.success, op->txn.failure};
+
+    for (size_t b = 0; b < N_ELEMENTS(branches); b++)
+        for (size_t i = 0; i < branches[b].n; i++)
+            if (etcd_op_may_write(&branches[b].ops[i]))
+                return true;
+    return op->kind == ETCD_OP_PUT || op->kind == ETCD_OP_DELETE;
+}
+
 static int order_of(const struct etcd_compare *compare, const struct apm2_object *object,
                     const char *prefix)
 {

@@ -75,6 +75,9 @@ bool etcd_op_has_duplicate(const struct etcd_op *op);
 /* As in etcd, a transaction is serializable if all its operations are serializable ranges. */
 bool etcd_op_is_serializable(const struct etcd_op *op);
 
+/* Whether either branch has a put or a delete. */
+bool etcd_op_may_write(const struct etcd_op *op);
+
 /* `object` is NULL if the key does not exist. */
 bool etcd_compare_holds(const struct etcd_compare *compare, const struct apm2_object *object,
                         const char *prefix);

@@ -25,6 +25,7 @@ struct etcd_request {
     uint64_t deadline_ms; /* by clock_mono_ms */
     struct timer leader_check;
     bool has_written; /* no error may say that nothing has changed */
+    bool is_one_run;  /* it consists of one range, put, delete or transaction */
     /* Only for JSON. */
     void **messages;
     size_t n_messages, n_taken;

@@ -439,6 +439,27 @@ static enum etcd_feed_news read_any(struct etcd_feed *feed, struct etcd_batch *b
     return feed->own != NULL ? read_own(feed, batch) : ask_for_ledger(feed, batch);
 }
 
+enum etcd_feed_outlook etcd_feed_outlook(const struct etcd_feed *feed, uint64_t revision)
+{
+    const struct etcd_mirror *mirror = &feed->memory->mirror;
+
+    if (!etcd_mirror_is_loading(mirror) ||
+        (mirror->is_ready && revision >= mirror->follower.store.floor))
+        return ETCD_FEED_UNAFFECTED;
+    return feed->wants_previous ||
+                   (!mirror->is_ready && feed->memory->feeds.n_on_ledger >= CATCHING_UP_MAX)
+               ? ETCD_FEED_SILENT
+               : ETCD_FEED_ON_LEDGER;
+}
+
+bool etcd_feed_awaits_load(const struct etcd_feed *feed)
+{
+    const struct etcd_feeds *feeds = &feed->memory->feeds;
+
+    return feed->link.list == &feeds->postponed ||
+           (feed->link.list == &feeds->queued && !feed->memory->mirror.is_ready);
+}
+
 enum etcd_feed_news etcd_feed_next(struct etcd_feed *feed, struct etcd_batch *ret_batch)
 {
     ret_batch->oldest_revision = 0;

@@ -46,6 +46,12 @@ void etcd_feed_wake_in(struct etcd_feed *feed, uint64_t delay_ms);
 /* Has it given all changes up to the revision of a sync? If not, it hurries, and wakes then. */
 bool etcd_feed_reach(struct etcd_feed *feed, uint64_t revision);
 
+/* What the load of the mirror means for a feed that would start after this revision. */
+enum etcd_feed_outlook { ETCD_FEED_UNAFFECTED, ETCD_FEED_ON_LEDGER, ETCD_FEED_SILENT };
+enum etcd_feed_outlook etcd_feed_outlook(const struct etcd_feed *feed, uint64_t revision);
+/* It gives nothing until the load has gone further. */
+bool etcd_feed_awaits_load(const struct etcd_feed *feed);
+
 enum etcd_feed_news { ETCD_FEED_CHANGES, ETCD_FEED_NOTHING, ETCD_FEED_COMPACTED, ETCD_FEED_FAILED };
 
 struct etcd_batch {

@@ -86,8 +86,8 @@ static void read_store(const struct etcd_store *store, struct etcd_read *read, u
         read->count = etcd_store_count(store, range->from, range->to, at);
 }
 
-enum etcd_verdict etcd_reads_plan(struct etcd_reads *reads, struct etcd_op *request,
-                                  uint64_t revision)
+enum etcd_verdict etcd_reads_plan_on(struct etcd_reads *reads, struct etcd_op *request,
+                                     const struct etcd_store *store, uint64_t revision)
 {
     const struct etcd_mirror *mirror = &reads->request->memory->mirror;
     struct etcd_plan *plan = reads->plan;
@@ -101,11 +101,18 @@ enum etcd_verdict etcd_reads_plan(struct etcd_reads *reads, struct etcd_op *requ
                 (void)etcd_error_set(&plan->error, ETCD_ANSWER_TOO_LARGE);
                 return ETCD_PLAN_REFUSE;
             }
-            read_store(&mirror->follower.store, &plan->reads[n_done], revision);
+            read_store(store, &plan->reads[n_done], revision);
             n_rows += plan->reads[n_done].count;
         }
     }
     return verdict;
+}
+
+enum etcd_verdict etcd_reads_plan(struct etcd_reads *reads, struct etcd_op *request,
+                                  uint64_t revision)
+{
+    return etcd_reads_plan_on(reads, request, &reads->request->memory->mirror.follower.store,
+                              revision);
 }
 
 /* ---- from the validators ---- */
@@ -198,21 +205,24 @@ static void on_read(void *state, struct apm2_call *call)
         etcd_reads_fetch(reads);
 }
 
+struct apm2_selection etcd_reads_select(const struct etcd_range *range)
+{
+    if (range->kind != ETCD_RANGE_MANY)
+        return (struct apm2_selection){.name = range->kind == ETCD_RANGE_ONE ? range->from
+                                                                             : ETCD_NO_NAME};
+    return (struct apm2_selection){.from = range->from,
+                                   .to = strcmp(range->to, ETCD_NAMES_END) != 0 ? range->to : NULL};
+}
+
 static void start_read(struct etcd_reads *reads, const struct etcd_read *read,
                        struct etcd_reading *reading)
 {
-    const struct etcd_range *range = read->range;
-    struct apm2_selection selection = {.bytes_max = reads->is_large ? 0 : SMALL_LIST_BYTES_MAX,
-                                       .limit = read->limit,
-                                       .omits_values = read->omits_values,
-                                       .only_counts = read->only_counts};
+    struct apm2_selection selection = etcd_reads_select(read->range);
 
-    if (range->kind == ETCD_RANGE_MANY) {
-        selection.from = range->from;
-        selection.to = strcmp(range->to, ETCD_NAMES_END) != 0 ? range->to : NULL;
-    } else {
-        selection.name = range->kind == ETCD_RANGE_ONE ? range->from : ETCD_NO_NAME;
-    }
+    selection.bytes_max = reads->is_large ? 0 : SMALL_LIST_BYTES_MAX;
+    selection.limit = read->limit;
+    selection.omits_values = read->omits_values;
+    selection.only_counts = read->only_counts;
     reading->reads = reads;
     reads->n_awaited++;
     etcd_request_list(reads->request, selection,

@@ -27,6 +27,11 @@ size_t etcd_reads_rows_max(const struct etcd_mirror *mirror);
  * before the running callback returns. */
 enum etcd_verdict etcd_reads_plan(struct etcd_reads *reads, struct etcd_op *request,
                                   uint64_t revision);
+/* Likewise on another store. */
+enum etcd_verdict etcd_reads_plan_on(struct etcd_reads *reads, struct etcd_op *request,
+                                     const struct etcd_store *store, uint64_t revision);
+/* All objects of the range. */
+struct apm2_selection etcd_reads_select(const struct etcd_range *range);
 /* Asks the validators for the plan's reads that are not done, and then calls `done`. */
 void etcd_reads_fetch(struct etcd_reads *reads);
 /* The plan has no reads afterwards. */

@@ -44,6 +44,7 @@ void etcd_run_cancel(struct etcd_run *run)
     if (run->request == NULL)
         return;
     etcd_reads_forget(&run->reads);
+    etcd_detour_end(&run->detour);
     etcd_wait_cancel(&run->wait);
     pending_cancel(&run->write);
     list_remove(&run->pin.link);
@@ -56,12 +57,11 @@ void etcd_run_cancel(struct etcd_run *run)
 
 /* ---- the end ---- */
 
-/* A limit that holds only without a mirror is no reason to refuse while one is on its way. */
+/* Some limits hold only without a mirror. */
 static bool may_mirror_help(const struct etcd_run *run, const struct etcd_error *error)
 {
     return (error->kind == ETCD_UNIMPLEMENTED || error->kind == ETCD_ANSWER_TOO_LARGE) &&
-           run->is_fetching && run->written == 0 &&
-           (has_mirror(run) || etcd_mirror_is_loading(mirror_of(run)));
+           run->is_fetching && run->written == 0;
 }
 
 static void fail(struct etcd_run *run, const struct etcd_error *error)
@@ -75,10 +75,11 @@ static void fail(struct etcd_run *run, const struct etcd_error *error)
     etcd_reads_forget(&run->reads);
     end_large_write(run);
     list_remove(&run->pin.link);
-    run->needs_mirror = may_mirror_help(run, error);
+    run->needs_mirror =
+        may_mirror_help(run, error) && (has_mirror(run) || etcd_mirror_is_loading(mirror_of(run)));
     if (run->needs_mirror)
         timer_start(&run->pause, run->request->caller, 0, decide, run);
-    else
+    else if (!may_mirror_help(run, error) || !etcd_detour_if_outgrown(&run->detour))
         run->done(run->request, &(struct etcd_result){.error = &told});
 }
 
@@ -230,10 +231,15 @@ static void await_load(struct etcd_run *run)
 
     end_large_write(run);
     etcd_reads_forget(&run->reads);
-    if (etcd_request_is_late(run->request))
+    const enum etcd_detour_step step = etcd_detour_next(&run->detour);
+    if (step == ETCD_DETOUR_PLANNED) {
+        run->is_fetching = false;
+        answer(run, run->plan.revision);
+    } else if (step == ETCD_DETOUR_WAIT && etcd_request_is_late(run->request)) {
         fail(run, &loading);
-    else
+    } else if (step == ETCD_DETOUR_WAIT) {
         timer_start(&run->pause, run->request->caller, LOAD_PAUSE_MS, decide, run);
+    }
 }
 
 /* The pause is random, so that requests for one key do not collide again. */
@@ -479,7 +485,8 @@ static struct etcd_facts facts_of(const struct etcd_run *run)
     return (struct etcd_facts){
         .has_mirror = has_mirror(run),
         .is_loading = etcd_mirror_is_loading(mirror_of(run)),
-        .needs_more = run->needs_mirror && !has_mirror(run),
+        .needs_more =
+            (run->needs_mirror || etcd_detour_is_certain(&run->detour)) && !has_mirror(run),
         .is_synced = is_synced(run),
         .may_be_stale =
             etcd_op_is_serializable(run->op) && etcd_mirror_lacks_leader(mirror_of(run)),
@@ -565,6 +572,7 @@ void etcd_run_start(struct etcd_run *run, struct etcd_request *request, const vo
                                   "a key is outside the caller's rights; see `apm2 gateway list`"});
         return;
     }
+    run->detour = etcd_detour_of(&run->reads, run->op, run->parser.names_revision);
     plan->prefix = run->parser.prefix;
     plan->is_small = exchange_rules(request->exchange) < RULES_TRANSACTIONS;
     plan->reads_max = run->parser.n_items + 1;

@@ -7,7 +7,7 @@
 #define APM2_ETCD_RUN_H
 
 #include "services/gateway/etcd/plan/etcd_large_writes.h"
-#include "services/gateway/etcd/steps/etcd_reads.h"
+#include "services/gateway/etcd/steps/etcd_detour.h"
 
 struct etcd_result {
     const struct etcd_error *error; /* NULL: none */
@@ -28,6 +28,7 @@ struct etcd_run {
     struct etcd_op *op;
     struct etcd_plan plan;
     struct etcd_reads reads;
+    struct etcd_detour detour;
     struct etcd_wait wait;
     struct pending write;
     size_t n_write_bytes;

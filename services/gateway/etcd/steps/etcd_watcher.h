@@ -14,6 +14,7 @@ struct etcd_watcher {
     struct etcd_request *request;
     bool drops_puts, drops_deletes, wants_progress, takes_fragments;
     bool has_ended;      /* it waits to be cancelled */
+    bool has_run;        /* it has not waited for the mirror from its start on */
     bool has_sent;       /* since the stream last cleared it */
     uint64_t sent_up_to; /* no event was newer; fit for etcd_feed_reach */
     struct etcd_arena arena;
