@@ -4,7 +4,7 @@ import pathlib
 import re
 import time
 
-from consortium import Process, repeated, until
+from consortium import Process, repeated, require, until
 
 RULES = pathlib.Path(__file__).resolve().parents[3] / "common/pure/governance/rules.h"
 
@@ -69,6 +69,16 @@ def withdraw_proposal(drill):
     node = site.any_node()
     proposal = propose_parameter(site, node, raised(site, "actors_max"))
     site.on_node(node, "governance withdraw", proposal)
+
+
+def void_proposal(drill):
+    site = drill.site
+    site.file["shared"][0]["leases_max"] += 1
+    plan = site.sign_plan()
+    site.file["shared"][0]["leases_max"] -= 1
+    site.decide("governance withdraw", plan)
+    refused = site.attempt(site.office, "governance submit", plan, "--key", "core.pem")
+    require("PROPOSAL_VOID" in refused.stdout + refused.stderr, f"the plan is not void: {refused}")
 
 
 def replace_t0(drill):

@@ -44,8 +44,8 @@ class EtcdProgram(Program):
         is_transient = answer.get("code") == UNAVAILABLE
         if is_transient and self.drill.is_in_outage:
             time.sleep(0.2)
-        elif not (is_transient and self.drill.is_restarting_gateways and n_failures == 1):
-            raise Failure(f"{what} fails at try {n_failures}: {answer}")
+        elif not (is_transient and self.drill.is_restarting_gateways and n_failures <= 1):
+            raise Failure(f"{what} fails{' again' * (n_failures > 1)}: {answer}")
 
     def call(self, path, **body):
         with self.timed(path):
@@ -97,7 +97,8 @@ class Watch:
             raise Late(f"the watch reports nothing after revision {self.seen}") from None
 
     def next_events(self):
-        n_failures = 0
+        # After the end of an open stream, the next one is a new call with a retry of its own.
+        n_failures = -1 if self.stream else 0
         with self.program.timed("an event"):
             while "events" not in (message := self.next_message() or {"code": UNAVAILABLE}):
                 if "code" in message or message.get("canceled"):

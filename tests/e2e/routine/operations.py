@@ -72,6 +72,7 @@ OPERATIONS = [
     Operation(validators.close_reads, PARAMETER),
     Operation(validators.raise_revisions, PARAMETER),
     Operation(validators.withdraw_proposal, ["governance withdraw"]),
+    Operation(validators.void_proposal, ["governance withdraw"]),
     Operation(validators.replace_t0, ["governance replace-t0"]),
     Operation(validators.transfer_leadership, ["consensus transfer-leadership"]),
     Operation(validators.accept_clocks, ["consensus accept-clock"]),
