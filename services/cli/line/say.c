@@ -241,9 +241,11 @@ int say_usage(const struct invocation *invocation, const char *format, ...)
     return say_error(invocation, &error);
 }
 
+/* A process has one standard error. */
+static struct progress_pace pace;
+
 void say_progress(const char *format, ...)
 {
-    static struct progress_pace pace; /* a process has one standard error */
     bool is_terminal = say_has_progress();
     char line[PROGRESS_LINE_BYTES];
     va_list args;
