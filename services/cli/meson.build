@@ -19,7 +19,7 @@ cli_sources = files(
   'commands/cmd_login.c', 'gateway/caller_votes.c', 'doctor/doctor_gateway.c',
   'governance/ask_inviter.c', 'governance/board_client.c', 'governance/decide.c',
   'governance/move.c', 'governance/new_card.c', 'governance/new_root.c',
-  'governance/proposal_report.c',
+  'governance/card_signer.c', 'governance/proposal_report.c', 'governance/signer_run.c',
   'governance/pausing.c', 'governance/recovery.c', 'governance/recovery_file.c', 'governance/replacement.c',
   'governance/roll_call.c', 'governance/roll_check.c', 'governance/standing.c', 'governance/survivors_submit.c',
   'governance/removal.c', 'governance/survey.c', 'governance/survivors.c', 'governance/take_up.c', 'governance/token.c',

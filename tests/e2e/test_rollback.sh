@@ -34,7 +34,8 @@ recover() {
 # ---- snapshots ----
 
 mkdir -p "$DIR/n4/conf.d"
-echo "signer: $(realpath "$E2E_HERE/../support/second_signer.py")" >"$DIR/n4/conf.d/signer.yaml"
+signer=$(realpath "$E2E_HERE/../support/second_signer.py")
+echo "signer: $signer" >"$DIR/n4/conf.d/signer.yaml"
 takes kept
 must apm2 dev down "${NODES[@]}"
 mkdir snapshot
@@ -86,8 +87,15 @@ takes cut
 
 # ---- a backup, and keys without safety files ----
 
-rm "$DIR/n4/conf.d/signer.yaml"
 stop_nodes "${NODES[@]}"
+for node in n2 n4; do # only their signers can sign the cards of the new records
+    mkdir -p "$DIR/$node/conf.d"
+    mv "$DIR/$node/keys/$node.pem" "$node.key"
+    # shellcheck disable=SC2016 # the arguments are the signer's
+    printf '#!/bin/sh\nexec "%s" "$1" "%s" "$3"\n' "$signer" "$WORK/$node.key" >"$node.signer"
+    chmod +x "$node.signer"
+    echo "signer: $WORK/$node.signer" >"$DIR/$node/conf.d/signer.yaml"
+done
 lose_data "${NODES[@]}"
 rm "$DIR"/n?/keys/*.safety
 for node in n1 n2; do

@@ -6,6 +6,7 @@ The key comes from the key file; a module would have it inside.
 """
 import fcntl
 import hashlib
+import json
 import os
 import socket
 import stat
@@ -18,7 +19,10 @@ QC, ENTRY, SAFETY, REQUEST, REPLY, HELLO = 0x202, 0x205, 0x208, 0x20C, 0x20D, 0x
 EPOCH_PROOF, STATEMENT, ROOT_EPOCH_PROOF = 0x210, 0x217, 0x21B
 STATEMENTS = (b"apm2/approval/1\0", b"apm2/caught-up/1\0", b"apm2/bundle/1\0")
 
+CARD = b"apm2/card/1\0"
+
 GOOD, MISSING, CORRUPT = 1, 2, 3  # what became of the record
+SIGNS_CARDS = 4
 FENCED, KEY_FILE = 14, 18  # places in schemas/errors.def
 (OK, OBSERVING, WRONG_EPOCH, NOT_PINNED, TIMED_OUT, RANK_TOO_LOW, TERM_ENTERED, QC_TOO_LOW,
  OLDER_TIMEOUT, OLDER_CHECKPOINT, MALFORMED) = range(11)
@@ -384,16 +388,31 @@ def read_key(path):
         return serialization.load_pem_private_key(file.read(), None)
 
 
+def sign_card(node, key, public):
+    """One card of the own key, and nothing else."""
+    node.send(pack([HELLO, 0, "", public, SIGNS_CARDS, 0, b""]))
+    statement = node.recv(1 << 20)
+    if not statement:
+        return
+    is_own = statement.startswith(CARD) and json.loads(statement[len(CARD):])["key"] == public.hex()
+    node.send(pack([REPLY, 0, 0, OK, key.sign(statement)] if is_own else
+                   [REPLY, 0, 0, MALFORMED, b""]))
+
+
 def main():
     chain, key_path, record_path = sys.argv[1:]
     node = socket.socket(fileno=0)
+    is_for_card = os.environ.get("APM2_SIGNER_TASK") == "card"
     try:
-        key, record = read_key(key_path), Record(record_path)
+        key, record = read_key(key_path), None if is_for_card else Record(record_path)
     except PermissionError as error:
         node.send(pack([HELLO, error.args[0], error.args[1], bytes(32), 0, 0, b""]))
         return
     public = key.public_key().public_bytes(serialization.Encoding.Raw,
                                            serialization.PublicFormat.Raw)
+    if is_for_card:
+        sign_card(node, key, public)
+        return
     is_good = record.state == GOOD
     node.send(pack([HELLO, 0, "" if is_good else f"observe: {record_path}", public, record.state,
                     int(record.is_torn), record.encode(record.values) if is_good else b""]))

@@ -7,6 +7,7 @@
 
 #include "common/platform/json/canonical_json.h"
 #include "common/platform/json/json_field.h"
+#include "common/platform/keys/card_statement.h"
 #include "common/platform/os/clock.h"
 #include "common/pure/base/must.h"
 #include "common/pure/cert/cert.h"
@@ -112,8 +113,7 @@ json_t *card_to_json(const struct card *card)
     return json;
 }
 
-/* The signed bytes: tag, zero byte, canonical form without `signature`. malloc'ed. */
-static uint8_t *statement_of(const struct card *card, size_t *ret_size)
+uint8_t *card_statement(const struct card *card, size_t *ret_size)
 {
     char *text = NULL;
     size_t size = 0;
@@ -162,7 +162,7 @@ void card_sign(struct card *card, const struct sign_pair *pair)
 {
     MUST(key_eq(&card->key, &pair->public_key));
     size_t size;
-    uint8_t *statement = statement_of(card, &size);
+    uint8_t *statement = card_statement(card, &size);
     MUST(crypto_sign_detached(card->signature.b, NULL, statement, size, pair->secret) == 0);
     free(statement);
 }
@@ -170,7 +170,7 @@ void card_sign(struct card *card, const struct sign_pair *pair)
 bool card_verify(const struct card *card)
 {
     size_t size;
-    uint8_t *statement = statement_of(card, &size);
+    uint8_t *statement = card_statement(card, &size);
     bool good = sig_check_ed25519(&card->key, span_of(statement, size), &card->signature);
     free(statement);
     return good;

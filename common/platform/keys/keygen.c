@@ -31,6 +31,7 @@ struct birth {
     struct card card;
     struct passphrase own;               /* of the keys that were read */
     const struct passphrase *passphrase; /* for what is written; NULL: none */
+    bool has_signer;                     /* it holds the key, so `sign` is empty */
 };
 
 bool keygen_sibling(const char *output, const char *suffix, char *out, size_t capacity)
@@ -68,10 +69,21 @@ static enum apm_err refuse_existing(const struct birth *birth, struct error_deta
     return APM_OK;
 }
 
+static enum apm_err sign_card(struct birth *birth, const struct keygen_signer *signer,
+                              struct error_detail *ret_detail)
+{
+    if (signer != NULL)
+        return signer->sign(signer, &birth->card, ret_detail);
+    card_sign(&birth->card, &birth->sign);
+    return APM_OK;
+}
+
 static void fill(struct birth *birth, const struct keygen_options *options)
 {
     struct card *card = &birth->card;
-    sign_pair_new(&birth->sign);
+    birth->has_signer = options->signer != NULL;
+    if (!birth->has_signer)
+        sign_pair_new(&birth->sign);
     card->key = birth->sign.public_key;
     sign_pair_new(&birth->feed);
     card->feed = birth->feed.public_key;
@@ -85,7 +97,6 @@ static void fill(struct birth *birth, const struct keygen_options *options)
         card->services[i].curve = birth->curves[i].public_key;
         card->services[i].port = port != 0 ? port : card_service_port((enum card_service)i);
     }
-    card_sign(card, &birth->sign);
 }
 
 static enum apm_err write_safety(const struct birth *birth, struct error_detail *ret_detail)
@@ -106,6 +117,8 @@ static enum apm_err write_part(const struct birth *birth, unsigned part,
                                struct error_detail *ret_detail)
 {
     const char *path = birth->paths[part];
+    if (part == PART_KEY && birth->has_signer)
+        return APM_OK;
     if (part == PART_KEY)
         return keyfile_write_sign(path, &birth->sign, birth->passphrase, ret_detail);
     if (part == PART_FEED)
@@ -156,6 +169,9 @@ enum apm_err keygen_write(const char *output, const struct keygen_options *optio
     enum apm_err err = check_options(output, options, birth, ret_detail);
     if (err == APM_OK) {
         fill(birth, options);
+        err = sign_card(birth, options->signer, ret_detail);
+    }
+    if (err == APM_OK) {
         birth->passphrase = options->passphrase;
         err = write_all(birth, ret_detail);
     }
@@ -171,7 +187,9 @@ static enum apm_err read_birth(const char *key_file, const struct passphrase *ty
 {
     if (!name_files(key_file, birth))
         return explain(ret_detail, APM_ERR_BAD_INPUT, "%s: must end in .pem", key_file);
-    enum apm_err err = keyfile_open_sign(birth->paths[PART_KEY], typed, &birth->sign, ret_detail);
+    enum apm_err err = birth->has_signer ? APM_OK
+                                         : keyfile_open_sign(birth->paths[PART_KEY], typed,
+                                                             &birth->sign, ret_detail);
     if (err == APM_OK)
         err = keyfile_open_sign(birth->paths[PART_FEED], typed, &birth->feed, ret_detail);
     for (unsigned i = 0; i < CARD_SERVICES_N && err == APM_OK; i++)
@@ -179,7 +197,7 @@ static enum apm_err read_birth(const char *key_file, const struct passphrase *ty
             keyfile_open_curve(birth->paths[PART_CURVE + i], typed, &birth->curves[i], ret_detail);
     if (err == APM_OK)
         err = card_read(birth->paths[PART_CARD], &birth->card, ret_detail);
-    if (err == APM_OK && !key_eq(&birth->card.key, &birth->sign.public_key))
+    if (err == APM_OK && !birth->has_signer && !key_eq(&birth->card.key, &birth->sign.public_key))
         err = explain(ret_detail, APM_ERR_KEY_FILE, "%s is not the card of %s",
                       birth->paths[PART_CARD], key_file);
     return err;
@@ -212,9 +230,11 @@ enum apm_err keygen_encrypt(const char *key_file, const struct passphrase *passp
 {
     struct birth *birth = calloc(1, sizeof(*birth));
     MUST(birth != NULL);
+    birth->has_signer = keyfile_protection_of(key_file) == KEYFILE_UNKNOWN;
     enum apm_err err = read_birth(key_file, passphrase, birth, ret_detail);
 
-    for (unsigned part = 0; part < PART_SAFETY && err == APM_OK; part++)
+    for (unsigned part = birth->has_signer ? PART_FEED : PART_KEY;
+         part < PART_SAFETY && err == APM_OK; part++)
         err = keyfile_encrypt(birth->paths[part], passphrase, ret_detail);
     sodium_memzero(birth, sizeof(*birth));
     free(birth);
@@ -230,11 +250,13 @@ static enum apm_err keep_encrypted(struct birth *birth, struct error_detail *ret
     return passphrase_read(&birth->own, ret_detail);
 }
 
-enum apm_err keygen_renew(const char *key_file, const char *output, struct card *ret_card,
+enum apm_err keygen_renew(const char *key_file, const char *output,
+                          const struct keygen_signer *signer, struct card *ret_card,
                           struct error_detail *ret_detail)
 {
     struct birth *birth = calloc(1, sizeof(*birth));
     MUST(birth != NULL);
+    birth->has_signer = signer != NULL;
     enum apm_err err = read_birth(key_file, NULL, birth, ret_detail);
     if (err == APM_OK)
         err = keep_encrypted(birth, ret_detail);
@@ -244,9 +266,10 @@ enum apm_err keygen_renew(const char *key_file, const char *output, struct card 
         err = refuse_existing(birth, ret_detail);
     if (err == APM_OK) {
         randombytes_buf(birth->card.instance.b, sizeof(birth->card.instance.b));
-        card_sign(&birth->card, &birth->sign);
-        err = write_all(birth, ret_detail);
+        err = sign_card(birth, signer, ret_detail);
     }
+    if (err == APM_OK)
+        err = write_all(birth, ret_detail);
     if (err == APM_OK)
         *ret_card = birth->card;
     sodium_memzero(birth, sizeof(*birth));
@@ -286,17 +309,21 @@ static enum apm_err copy(const char *from, const char *to, int mode,
 }
 
 enum apm_err keygen_stage(const char *from, const struct passphrase *typed, const char *key_file,
-                          struct error_detail *ret_detail)
+                          bool has_signer, struct error_detail *ret_detail)
 {
     struct succession *files = calloc(1, sizeof(*files));
     struct birth *given = calloc(1, sizeof(*given));
     MUST(files != NULL && given != NULL);
+    given->has_signer = has_signer;
+    const unsigned first = has_signer && access(from, F_OK) != 0 ? PART_FEED : PART_KEY;
     enum apm_err err = name_succession(key_file, files, ret_detail);
     if (err == APM_OK)
         err = read_birth(from, typed, given, ret_detail);
-    if (err == APM_OK) /* others that waited are nobody's from here on */
+    if (err == APM_OK) { /* others that waited are nobody's from here on */
         new_file_undo(files->next.paths[PART_CARD]);
-    for (unsigned part = 0; part < PARTS && err == APM_OK; part++)
+        new_file_undo(files->next.paths[PART_KEY]);
+    }
+    for (unsigned part = first; part < PARTS && err == APM_OK; part++)
         err = copy(given->paths[part], files->next.paths[part], part == PART_CARD ? 0644 : 0600,
                    ret_detail);
     sodium_memzero(given, sizeof(*given));
@@ -369,14 +396,14 @@ bool keygen_has_record(const char *key_file, const struct card *card)
     return is_usable;
 }
 
-enum apm_err keygen_renew_in_place(const char *key_file, struct card *ret_card,
-                                   struct error_detail *ret_detail)
+enum apm_err keygen_renew_in_place(const char *key_file, const struct keygen_signer *signer,
+                                   struct card *ret_card, struct error_detail *ret_detail)
 {
     char next[PATH_MAX];
 
     if (!keygen_sibling(key_file, "next.pem", next, sizeof(next)))
         return explain(ret_detail, APM_ERR_BAD_INPUT, "%s: must end in .pem", key_file);
-    enum apm_err err = keygen_renew(key_file, next, ret_card, ret_detail);
+    enum apm_err err = keygen_renew(key_file, next, signer, ret_card, ret_detail);
     return err == APM_OK ? keygen_take_up(key_file, ret_detail) : err;
 }
 

@@ -12,12 +12,20 @@
 
 #include "common/platform/keys/card.h"
 
+/* Holds the validator's key in place of a key file. Its other keys are files all the same. */
+struct keygen_signer {
+    /* Sets the signature, and the key if the card has none yet. */
+    enum apm_err (*sign)(const struct keygen_signer *signer, struct card *card,
+                         struct error_detail *ret_detail);
+};
+
 struct keygen_options {
     const char *id;
     const char *address;
     uint16_t ports[CARD_SERVICES_N];     /* 0: the service's default */
     uint16_t client_port;                /* 0: CARD_CLIENT_PORT */
     const struct passphrase *passphrase; /* of all the keys; NULL: they are not encrypted */
+    const struct keygen_signer *signer;  /* NULL: the key is a new file */
 };
 
 /* ret_card may be NULL. */
@@ -25,9 +33,10 @@ WARN_UNUSED enum apm_err keygen_write(const char *output, const struct keygen_op
                                       struct card *ret_card, struct error_detail *ret_detail);
 
 /* The same keys with another safety record, and the card that says so: for a node whose record is
- * lost. */
+ * lost. `signer` is NULL if the key is in its file. */
 WARN_UNUSED enum apm_err keygen_renew(const char *key_file, const char *output,
-                                      struct card *ret_card, struct error_detail *ret_detail);
+                                      const struct keygen_signer *signer, struct card *ret_card,
+                                      struct error_detail *ret_detail);
 
 /* Finds one of a node's private keys that has this protection. */
 bool keygen_find(const char *key_file, enum keyfile_protection protection, char ret_path[PATH_MAX]);
@@ -40,9 +49,11 @@ WARN_UNUSED enum apm_err keygen_encrypt(const char *key_file, const struct passp
  * of the validators that makes them the node's own is in force.
  *
  * Copies the files of `from` there, in place of others that waited. `typed` opens them to
- * check them; NULL: the program's own passphrase does. */
+ * check them; NULL: the program's own passphrase does. With `has_signer`, the file `from` itself
+ * may be missing or hold something else than a key. */
 WARN_UNUSED enum apm_err keygen_stage(const char *from, const struct passphrase *typed,
-                                      const char *key_file, struct error_detail *ret_detail);
+                                      const char *key_file, bool has_signer,
+                                      struct error_detail *ret_detail);
 
 /* The next files take the place of the node's own. They are moved: an empty safety record can't
  * replace the one that it became. After an interruption it has to be repeated. */
@@ -60,7 +71,9 @@ WARN_UNUSED enum apm_err keygen_resume(const char *key_file, struct error_detail
 bool keygen_has_record(const char *key_file, const struct card *card);
 
 /* keygen_renew and keygen_take_up in one, for a node that does not run. */
-WARN_UNUSED enum apm_err keygen_renew_in_place(const char *key_file, struct card *ret_card,
+WARN_UNUSED enum apm_err keygen_renew_in_place(const char *key_file,
+                                               const struct keygen_signer *signer,
+                                               struct card *ret_card,
                                                struct error_detail *ret_detail);
 
 /* An actor's key: ed25519 only. passphrase and ret_key may be NULL. */

@@ -2,6 +2,7 @@
 
 #include "common/platform/keys/keygen.h"
 #include "common/pure/base/hash.h"
+#include "services/cli/governance/card_signer.h"
 #include "services/cli/line/key_file.h"
 
 /* "dir/n1.pem" -> "n1" */
@@ -23,7 +24,10 @@ int cmd_consensus_keygen(const struct invocation *invocation)
     struct card card;
     name_of(output, name);
 
+    const struct card_signer signer =
+        card_signer_new(invocation->option[OPTION_signer], output, &error);
     struct keygen_options options = {
+        .signer = has_option(invocation, OPTION_signer) ? &signer.for_keygen : NULL,
         .id = has_option(invocation, OPTION_id) ? invocation->option[OPTION_id] : name,
         .address = has_option(invocation, OPTION_address) ? invocation->option[OPTION_address]
                                                           : "127.0.0.1",
@@ -33,7 +37,8 @@ int cmd_consensus_keygen(const struct invocation *invocation)
     enum apm_err err = keygen_write(output, &options, &card, &detail);
     passphrase_wipe(&room);
     if (err != APM_OK) {
-        (void)command_fail(&error, err, "%s", detail.text);
+        if (error.err == APM_OK)
+            (void)command_fail(&error, err, "%s", detail.text);
         if (err == APM_ERR_BUSY)
             command_hint(&error,
                          "nothing was changed; keys that a node uses must stay where they are");

@@ -1,8 +1,6 @@
-#include <limits.h>
-
-#include "common/platform/keys/keygen.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/node_conf.h"
+#include "services/cli/governance/card_signer.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/new_card.h"
 #include "services/cli/governance/take_up.h"
@@ -15,22 +13,15 @@ static enum apm_err make_record(const struct invocation *given, const char *id,
                                 struct card *ret_card, struct command_error *error)
 {
     struct invocation invocation = *given;
-    struct error_detail detail = {""};
     struct conf *conf = NULL;
-    char next[PATH_MAX];
 
     invocation.option[OPTION_node] = id;
     enum apm_err err = node_conf_read(&invocation, &conf, error);
     if (err != APM_OK)
         return err;
-    const char *key_file = conf_str(conf, SETTING_key_file);
-    err = keygen_next_card(key_file, ret_card, &detail);
-    if (err == APM_ERR_NOT_FOUND)
-        err = keygen_sibling(key_file, "next.pem", next, sizeof(next))
-                  ? keygen_renew(key_file, next, ret_card, &detail)
-                  : explain(&detail, APM_ERR_BAD_INPUT, "%s: the name is too long", key_file);
+    err = card_signer_renew(conf, ret_card, error);
     conf_destroy(&conf);
-    return err == APM_OK ? err : command_fail(error, err, "%s", detail.text);
+    return err;
 }
 
 int cmd_consensus_reinstate(const struct invocation *invocation)

@@ -1,4 +1,5 @@
 #include "common/pure/base/hash.h"
+#include "services/cli/cluster/node_conf.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/new_card.h"
 #include "services/cli/governance/take_up.h"
@@ -11,6 +12,28 @@ struct rotation_plan {
     json_t *payload;
 };
 
+/* Who and where it is stays as it was. A node of another host has no settings here. */
+static enum apm_err read_card(const struct invocation *invocation, const json_t *row,
+                              struct card *ret_card, struct command_error *error)
+{
+    struct invocation there = *invocation;
+    struct command_error ignored = {0};
+    struct conf *conf = NULL;
+
+    there.option[OPTION_node] = json_text(row, "id");
+    const bool is_here = node_conf_read(&there, &conf, &ignored) == APM_OK &&
+                         strcmp(conf_str(conf, SETTING_node), json_text(row, "id")) == 0;
+    const struct card_wish wish = {.id = json_text(row, "id"),
+                                   .address = json_text(row, "address"),
+                                   .port = (uint16_t)json_u64(row, "port"),
+                                   .client_port = (uint16_t)json_u64(row, "client_port"),
+                                   .conf = is_here ? conf : NULL};
+    const enum apm_err err =
+        new_card_read(invocation->option[OPTION_key_file], &wish, ret_card, error);
+    conf_destroy(&conf);
+    return err;
+}
+
 static enum apm_err plan_rotation(const struct invocation *invocation, const json_t *rows,
                                   struct rotation_plan *plan, struct command_error *error)
 {
@@ -19,12 +42,7 @@ static enum apm_err plan_rotation(const struct invocation *invocation, const jso
     enum apm_err err = validator_rows_find(rows, invocation->option[OPTION_id], &row, error);
     if (err != APM_OK)
         return err;
-    /* Who and where it is stays as it was. */
-    const struct card_wish wish = {.id = json_text(row, "id"),
-                                   .address = json_text(row, "address"),
-                                   .port = (uint16_t)json_u64(row, "port"),
-                                   .client_port = (uint16_t)json_u64(row, "client_port")};
-    err = new_card_read(invocation->option[OPTION_key_file], &wish, &card, error);
+    err = read_card(invocation, row, &card, error);
     if (err != APM_OK)
         return err;
     (void)snprintf(plan->id, sizeof(plan->id), "%s", card.id);

@@ -12,6 +12,7 @@
 #include "common/pure/base/hash.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
+#include "services/cli/governance/card_signer.h"
 #include "services/cli/host/host_database.h"
 #include "services/cli/host/host_setup.h"
 #include "services/cli/host/node_card.h"
@@ -109,7 +110,7 @@ static bool is_set_up(const struct restore *restore)
 {
     const struct invocation *host = &restore->host;
 
-    return restore->conf != NULL && access(conf_str(restore->conf, SETTING_key_file), F_OK) == 0 &&
+    return restore->conf != NULL && node_card_exists(restore->conf) &&
            !has_option(host, OPTION_id) && !has_option(host, OPTION_address) &&
            !has_option(host, OPTION_db);
 }
@@ -184,11 +185,15 @@ static enum apm_err import(struct restore *restore)
 static enum apm_err renew_record(struct restore *restore)
 {
     const char *own = conf_str(restore->conf, SETTING_key_file);
+    const struct card_signer signer = card_signer_of_node(restore->conf, own, restore->error);
+    const bool has_signer = signer.command.program[0] != 0;
     struct error_detail detail = {""};
 
-    if (conf_str(restore->conf, SETTING_signer)[0] != 0 || keygen_has_record(own, &restore->card))
+    if (has_signer ? !card_signer_can_replace_record(&signer, &restore->card)
+                   : keygen_has_record(own, &restore->card))
         return APM_OK;
-    enum apm_err err = keygen_renew_in_place(own, &restore->card, &detail);
+    enum apm_err err =
+        keygen_renew_in_place(own, has_signer ? &signer.for_keygen : NULL, &restore->card, &detail);
     if (err != APM_OK)
         return command_fail(restore->error, err, "%s", detail.text);
     (void)fprintf(stderr, "%s had no usable safety record: it has a new one, and a new card\n",

@@ -106,6 +106,7 @@ static enum apm_err sign(struct move *move, struct command_error *error)
         .port = (uint16_t)conf_u64(move->conf, SETTING_port),
         .client_port = (uint16_t)conf_u64(move->conf, SETTING_client_port),
         .held = held != NULL ? held : &none,
+        .conf = move->conf,
     };
 
     enum apm_err err = new_card_read(key_file, &wish, &move->card, error);

@@ -8,6 +8,7 @@
 #include "common/platform/os/clock.h"
 #include "common/pure/base/hash.h"
 #include "services/cli/governance/board_client.h"
+#include "services/cli/governance/card_signer.h"
 #include "services/cli/line/key_file.h"
 
 bool new_card_has_key(const char *path)
@@ -60,14 +61,19 @@ static uint64_t later_than(const struct card *card, const struct card *held)
     return next.moved_ms;
 }
 
-static enum apm_err sign_again(const char *key_file, const struct card *held, struct card *card,
-                               struct command_error *error)
+static enum apm_err sign_again(const char *key_file, const struct card_wish *wish,
+                               struct card *card, struct command_error *error)
 {
     struct sign_pair pair;
+
+    card->moved_ms = later_than(card, wish->held);
+    if (card_signer_is_needed(wish->conf, key_file)) {
+        const struct card_signer signer = card_signer_of_node(wish->conf, key_file, error);
+        return card_signer_sign(&signer, card);
+    }
     enum apm_err err = new_card_read_key(key_file, card, &pair, error);
     if (err != APM_OK)
         return err;
-    card->moved_ms = later_than(card, held);
     card_sign(card, &pair);
     sign_pair_wipe(&pair);
     return APM_OK;
@@ -111,7 +117,7 @@ enum apm_err new_card_read(const char *path, const struct card_wish *wish, struc
                                 "%s has another id or address, and only the card's own key can "
                                 "change them: give the PEM file",
                                 file);
-        err = sign_again(path, wish->held, &card, ret_error);
+        err = sign_again(path, wish, &card, ret_error);
     }
     if (err == APM_OK)
         *ret_card = card;

@@ -8,6 +8,7 @@
 #ifndef APM2_CLI_NEW_CARD_H
 #define APM2_CLI_NEW_CARD_H
 
+#include "common/platform/conf/conf.h"
 #include "common/platform/keys/card.h"
 #include "services/cli/line/say.h"
 
@@ -19,6 +20,8 @@ struct card_wish {
     /* NULL: the card is signed again only if this changes it. Otherwise it always is, and later
      * than this one, which others may have. */
     const struct card *held;
+    const struct conf
+        *conf; /* of the node whose signer may hold the key; NULL: it is in its file */
 };
 
 WARN_UNUSED enum apm_err new_card_read(const char *path, const struct card_wish *wish,

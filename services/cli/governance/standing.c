@@ -1,13 +1,12 @@
 #include "services/cli/governance/standing.h"
 
-#include <limits.h>
-
 #include "common/platform/json/json_field.h"
 #include "common/platform/keys/keygen.h"
 #include "common/platform/net/endpoint.h"
 #include "services/cli/cluster/ask.h"
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/governance/ask_inviter.h"
+#include "services/cli/governance/card_signer.h"
 
 #define ASK_MS 3000u
 #define LISTENS_MS 1000
@@ -87,21 +86,22 @@ enum apm_err standing_next_card(const struct invocation *invocation,
     struct invocation about = *invocation;
     struct error_detail detail = {""};
     struct conf *conf = NULL;
-    char next[PATH_MAX];
+    struct command_error why = {0};
 
     about.option[OPTION_node] = standing->node->name;
     enum apm_err err = node_conf_read(&about, &conf, ret_error);
     if (err != APM_OK)
         return err;
-    const char *own = conf_str(conf, SETTING_key_file);
-    err = keygen_next_card(own, ret_card, &detail);
-    if (err == APM_ERR_NOT_FOUND && may_make && keygen_sibling(own, "next.pem", next, sizeof(next)))
-        err = keygen_renew(own, next, ret_card, &detail);
+    err = may_make ? card_signer_renew(conf, ret_card, &why)
+                   : keygen_next_card(conf_str(conf, SETTING_key_file), ret_card, &detail);
     conf_destroy(&conf);
     if (err == APM_OK && !key_eq(&ret_card->key, &standing->card.key))
         err = explain(&detail, APM_ERR_REJECTED,
                       "other keys wait to replace its own: delete its *.next.* files first");
-    return err == APM_OK ? err
-                         : command_fail(ret_error, err, "%s needs a new safety record: %s",
-                                        standing->node->name, detail.text);
+    if (err == APM_OK)
+        return err;
+    (void)command_fail(ret_error, err, "%s needs a new safety record: %s", standing->node->name,
+                       why.err != APM_OK ? why.message : detail.text);
+    command_hint(ret_error, "%s", why.hint);
+    return err;
 }

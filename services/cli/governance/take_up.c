@@ -9,6 +9,7 @@
 #include "services/cli/cluster/node_conf.h"
 #include "services/cli/cluster/watcher_client.h"
 #include "services/cli/governance/board_client.h"
+#include "services/cli/governance/card_signer.h"
 #include "services/cli/governance/new_card.h"
 #include "services/cli/line/successor_key.h"
 #include "services/cli/output/output_text.h"
@@ -111,6 +112,33 @@ static enum apm_err check_passphrase(const struct invocation *invocation, const 
     return APM_OK;
 }
 
+/* The node would stop when the change takes effect, if its signer went on with another key. A
+ * signer that cannot run twice leaves that open. */
+static enum apm_err check_signer(const struct invocation *invocation, const struct conf *conf,
+                                 const char *key_file, struct command_error *error)
+{
+    struct command_error why = {0};
+    struct card card;
+
+    if (conf_str(conf, SETTING_signer)[0] == 0)
+        return APM_OK;
+    enum apm_err err = new_card_read(key_file, &(struct card_wish){.id = NULL}, &card, error);
+    if (err != APM_OK)
+        return err;
+    const struct card_signer signer = card_signer_of_node(conf, key_file, &why);
+    err = card_signer_check(&signer, &card);
+    if (err == APM_ERR_KEY_FILE && !has_option(invocation, OPTION_force)) {
+        *error = why;
+        return err;
+    }
+    if (err != APM_OK)
+        (void)fprintf(stderr,
+                      "warning: %s. %s stops when the change takes effect, unless its signer has "
+                      "the new key by then\n",
+                      why.message, card.id);
+    return APM_OK;
+}
+
 static enum apm_err replace_files(const struct invocation *given, const char *id,
                                   const char *key_file, bool is_now, struct command_error *error)
 {
@@ -129,7 +157,10 @@ static enum apm_err replace_files(const struct invocation *given, const char *id
     if (err == APM_OK && is_new)
         err = check_passphrase(&invocation, key_file, own, error);
     if (err == APM_OK && is_new)
-        err = successor_key_stage(given, key_file, own, error);
+        err = check_signer(given, conf, key_file, error);
+    if (err == APM_OK && is_new)
+        err =
+            successor_key_stage(given, key_file, own, card_signer_is_needed(conf, key_file), error);
     if (err == APM_OK && is_now) {
         err = keygen_take_up(own, &detail);
         if (err != APM_OK)

@@ -70,7 +70,7 @@ static enum apm_err refuse_other(const struct conf *conf, const struct plan *pla
     const char *node = conf_str(conf, SETTING_node), *key = conf_str(conf, SETTING_key_file);
     const char *address = conf_str(conf, SETTING_address);
 
-    if (access(key, F_OK) != 0)
+    if (!node_card_exists(conf))
         return APM_OK;
     if (strcmp(node, plan->id) != 0) {
         (void)command_fail(error, APM_ERR_CONFIG,

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "common/platform/keys/keygen.h"
+#include "services/cli/governance/card_signer.h"
 #include "services/cli/governance/new_card.h"
 #include "services/cli/line/key_file.h"
 
@@ -33,15 +34,28 @@ static enum apm_err make_keys(const struct invocation *invocation, const struct 
 }
 
 /* Of another kind, mode or owner? Better now than after the approval. */
-static enum apm_err check_key(const char *key_file, const struct card *card,
+static enum apm_err check_key(const struct conf *conf, const struct card *card,
                               struct command_error *error)
 {
+    const char *key_file = conf_str(conf, SETTING_key_file);
     struct sign_pair pair;
+
+    if (card_signer_is_needed(conf, key_file)) {
+        const struct card_signer signer = card_signer_of_node(conf, key_file, error);
+        return card_signer_check(&signer, card);
+    }
     enum apm_err err = new_card_read_key(key_file, card, &pair, error);
 
     if (err == APM_OK)
         sign_pair_wipe(&pair);
     return err;
+}
+
+bool node_card_exists(const struct conf *conf)
+{
+    const char *key_file = conf_str(conf, SETTING_key_file);
+
+    return access(key_file, F_OK) == 0 || card_signer_is_needed(conf, key_file);
 }
 
 enum apm_err node_card_have(const struct invocation *invocation, const struct conf *conf,
@@ -53,15 +67,16 @@ enum apm_err node_card_have(const struct invocation *invocation, const struct co
         .address = conf_str(conf, SETTING_address),
         .port = (uint16_t)conf_u64(conf, SETTING_port),
         .client_port = (uint16_t)conf_u64(conf, SETTING_client_port),
+        .conf = conf,
     };
     enum apm_err err = APM_OK;
 
-    bool is_new = access(key_file, F_OK) != 0;
+    bool is_new = !node_card_exists(conf);
     if (is_new)
         err = make_keys(invocation, conf, id, ret_error);
     if (err == APM_OK)
         err = new_card_read(key_file, &wish, ret_card, ret_error);
     if (err == APM_OK && !is_new)
-        err = check_key(key_file, ret_card, ret_error);
+        err = check_key(conf, ret_card, ret_error);
     return err == APM_OK ? new_card_save(key_file, ret_card, ret_error) : err;
 }

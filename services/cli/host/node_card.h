@@ -15,4 +15,7 @@ WARN_UNUSED enum apm_err node_card_have(const struct invocation *invocation,
                                         const struct conf *conf, const char *id,
                                         struct card *ret_card, struct command_error *ret_error);
 
+/* Whether the node has a key, in its file or in its signer. */
+bool node_card_exists(const struct conf *conf);
+
 #endif

@@ -142,7 +142,7 @@ static void warn_of_other_passphrase(const char *old, const struct passphrase *t
 }
 
 enum apm_err successor_key_stage(const struct invocation *invocation, const char *from,
-                                 const char *own, struct command_error *ret_error)
+                                 const char *own, bool has_signer, struct command_error *ret_error)
 {
     struct error_detail detail = {""};
     struct passphrase room = {""};
@@ -154,7 +154,7 @@ enum apm_err successor_key_stage(const struct invocation *invocation, const char
 
     enum apm_err err = inherits ? encrypt_like(old, from, &room, ret_error) : APM_OK;
     if (err == APM_OK) {
-        err = keygen_stage(from, typed, own, &detail);
+        err = keygen_stage(from, typed, own, has_signer, &detail);
         if (err != APM_OK)
             (void)command_fail(ret_error, err, "%s", detail.text);
     }

@@ -20,7 +20,8 @@ WARN_UNUSED enum apm_err successor_key_of_actor(const struct invocation *invocat
 /* As keygen_stage, for the node whose key file is `own`. If the node's keys are encrypted, the
  * files of `from` are encrypted first. */
 WARN_UNUSED enum apm_err successor_key_stage(const struct invocation *invocation, const char *from,
-                                             const char *own, struct command_error *ret_error);
+                                             const char *own, bool has_signer,
+                                             struct command_error *ret_error);
 
 /* Warns if the file holds a private key that is not encrypted. `role` is as in "T0 key". */
 void successor_key_warn(const struct invocation *invocation, const char *path, const char *role);

@@ -229,7 +229,7 @@ static void rotate_key(void)
     trace("%s gets new keys", site->host->name);
     visit(site->host);
     MUST(keygen_write("/new.pem", &options, &card, NULL) == APM_OK);
-    MUST(keygen_stage("/new.pem", NULL, site_key_path(site).text, NULL) == APM_OK);
+    MUST(keygen_stage("/new.pem", NULL, site_key_path(site).text, false, NULL) == APM_OK);
     visit(NULL);
     change_seat(EVENT_ValidatorKeyRotated, site, card_field(&card).text);
     site->card = card;
@@ -250,7 +250,7 @@ static void reinstate(struct site *site)
 
     host_cut_power(site->host);
     visit(site->host);
-    MUST(keygen_renew_in_place(site_key_path(site).text, &card, NULL) == APM_OK);
+    MUST(keygen_renew_in_place(site_key_path(site).text, NULL, &card, NULL) == APM_OK);
     visit(NULL);
     change_seat(EVENT_ValidatorReinstated, site, card_field(&card).text);
     site->card = card;

@@ -122,7 +122,7 @@ START_TEST(a_renewed_record_has_the_same_keys)
     ck_assert_int_eq(keygen_write(output, &options, &old, &detail), APM_OK);
     ck_assert(keygen_sibling(output, "next.pem", next, sizeof(next)));
     ck_assert_int_eq(unlink(sibling("safety")), 0);
-    ck_assert_msg(keygen_renew(output, next, &new, &detail) == APM_OK, "%s", detail.text);
+    ck_assert_msg(keygen_renew(output, next, NULL, &new, &detail) == APM_OK, "%s", detail.text);
     ck_assert(key_eq(&new.key, &old.key) && key_eq(&new.feed, &old.feed));
     ck_assert(!hash_eq(&new.instance, &old.instance));
     ck_assert(card_verify(&new));
@@ -150,7 +150,8 @@ START_TEST(a_record_in_use_is_never_replaced_by_what_it_was)
     snprintf(elsewhere, sizeof(elsewhere), "%s/new.pem", directory);
     ck_assert_int_eq(keygen_write(elsewhere, &options, &next, &detail), APM_OK);
     ck_assert_int_eq(keygen_next_card(output, &own, &detail), APM_ERR_NOT_FOUND);
-    ck_assert_msg(keygen_stage(elsewhere, NULL, output, &detail) == APM_OK, "%s", detail.text);
+    ck_assert_msg(keygen_stage(elsewhere, NULL, output, false, &detail) == APM_OK, "%s",
+                  detail.text);
     ck_assert_int_eq(keygen_take_up(output, &detail), APM_OK);
     ck_assert_int_eq(card_read(sibling("card.json"), &own, &detail), APM_OK);
     ck_assert(key_eq(&own.key, &next.key));
@@ -173,7 +174,7 @@ START_TEST(what_was_interrupted_is_finished_at_the_next_start)
     ck_assert_int_eq(keygen_write(output, &options, &own, &detail), APM_OK);
     snprintf(elsewhere, sizeof(elsewhere), "%s/new.pem", directory);
     ck_assert_int_eq(keygen_write(elsewhere, &options, &next, &detail), APM_OK);
-    ck_assert_int_eq(keygen_stage(elsewhere, NULL, output, &detail), APM_OK);
+    ck_assert_int_eq(keygen_stage(elsewhere, NULL, output, false, &detail), APM_OK);
     ck_assert_int_eq(keygen_resume(output, &detail), APM_OK); /* nothing has begun */
     ck_assert_int_eq(card_read(sibling("card.json"), &next, &detail), APM_OK);
     ck_assert(key_eq(&own.key, &next.key));
@@ -193,7 +194,7 @@ START_TEST(an_incomplete_set_of_files_replaces_nothing)
     char elsewhere[128];
     ck_assert_int_eq(keygen_write(output, &options, &old, &detail), APM_OK);
     snprintf(elsewhere, sizeof(elsewhere), "%s/new.pem", directory);
-    ck_assert_int_eq(keygen_stage(elsewhere, NULL, output, &detail), APM_ERR_NOT_FOUND);
+    ck_assert_int_eq(keygen_stage(elsewhere, NULL, output, false, &detail), APM_ERR_NOT_FOUND);
     ck_assert_ptr_nonnull(strstr(detail.text, "new"));
     ck_assert_int_eq(keygen_next_card(output, &now, &detail), APM_ERR_NOT_FOUND);
     ck_assert_int_eq(card_read(sibling("card.json"), &now, &detail), APM_OK);
