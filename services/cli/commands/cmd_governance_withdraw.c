@@ -16,8 +16,10 @@ static enum apm_err find(const struct board *board, const char *what,
     if (access(what, F_OK) != 0)
         return board_find(board, what, ret_notice, error);
     enum apm_err err = proposal_read(what, &file, &detail);
-    if (err != APM_OK)
-        return command_fail(error, err, "%s", detail.text);
+    if (err != APM_OK) {
+        (void)command_fail(error, err, "%s", detail.text);
+        return err;
+    }
     err = board_find(board, hash_to_text(&file->content).text, ret_notice, error);
     if (err != APM_OK)
         command_hint(error, VOID_HINT);

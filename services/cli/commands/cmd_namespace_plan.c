@@ -65,17 +65,16 @@ static enum apm_err make_proposal(const struct invocation *invocation, const str
     if (check_size(&plan->acts, genesis_bundle_limits(genesis), error) != APM_OK)
         return APM_ERR_TOO_LARGE;
     const struct hash acts = bundle_events_hash(plan->acts.events, plan->acts.n);
-    json_t *payload =
-        json_pack("{s:s, s:I, s:s}", "name", snapshot->space, "number",
-                  (json_int_t)(snapshot->n_root_changes + 1), "acts", hash_to_text(&acts).text);
+    json_t *event = json_pack(
+        "{s:s, s:{s:s, s:I, s:s}}", "type", "RootActsApproved", "payload", "name", snapshot->space,
+        "number", (json_int_t)(snapshot->n_root_changes + 1), "acts", hash_to_text(&acts).text);
     struct board *board = mem_new(1, sizeof(*board)); /* a member's host sees no other proposals */
     board->chain = genesis->chain;
     board->electors = snapshot->electors;
     board->voids = json_incref(snapshot->voids);
-    const enum apm_err err =
-        decide_draft(invocation, board, "RootActsApproved", payload, ret_proposal, error);
+    const enum apm_err err = decide_draft(invocation, board, event, ret_proposal, error);
     board_destroy(&board);
-    json_decref(payload);
+    json_decref(event);
     if (err == APM_OK)
         (*ret_proposal)->acts = acts_copy(&plan->acts);
     return err;

@@ -102,9 +102,8 @@ static bool is_spent(const struct board *board, const struct proposal *proposal)
            void_list_has_binding(board->voids, proposal->expires_at_ms);
 }
 
-static enum apm_err make_new(const struct board *board, const char *type, json_t *payload,
-                             uint64_t ttl_ms, struct proposal **ret_proposal,
-                             struct error_detail *detail)
+static enum apm_err make_new(const struct board *board, json_t *event, uint64_t ttl_ms,
+                             struct proposal **ret_proposal, struct error_detail *detail)
 {
     const struct binding binding = {t0_digest(&board->electors.t0),
                                     electors_now_ms(&board->electors)};
@@ -112,10 +111,10 @@ static enum apm_err make_new(const struct board *board, const char *type, json_t
     for (uint64_t end_ms = binding.at_ms + ttl_ms;; end_ms--) {
         if (board->voids != NULL)
             end_ms = binding_expiry(&binding, end_ms);
-        (void)json_object_set_new(payload, "expires_at_ms", json_integer((json_int_t)end_ms));
+        (void)json_object_set_new(json_object_get(event, "payload"), "expires_at_ms",
+                                  json_integer((json_int_t)end_ms));
         const enum apm_err err =
-            proposal_new(json_pack("{s:s, s:O}", "type", type, "payload", payload), &board->chain,
-                         &board->electors, ret_proposal, detail);
+            proposal_new(json_incref(event), &board->chain, &board->electors, ret_proposal, detail);
         if (err != APM_OK || !is_spent(board, *ret_proposal))
             return err;
         proposal_destroy(ret_proposal);
@@ -123,7 +122,7 @@ static enum apm_err make_new(const struct board *board, const char *type, json_t
 }
 
 enum apm_err decide_draft(const struct invocation *invocation, const struct board *board,
-                          const char *type, json_t *payload, struct proposal **ret_proposal,
+                          json_t *event, struct proposal **ret_proposal,
                           struct command_error *ret_error)
 {
     struct error_detail detail = {""};
@@ -132,7 +131,7 @@ enum apm_err decide_draft(const struct invocation *invocation, const struct boar
 
     if (read_ttl(invocation, &ttl_ms, ret_error) != APM_OK)
         return ret_error->err;
-    enum apm_err err = make_new(board, type, payload, ttl_ms, &fresh, &detail);
+    enum apm_err err = make_new(board, event, ttl_ms, &fresh, &detail);
     if (err != APM_OK)
         return command_fail(ret_error, err, "%s", detail.text);
 
@@ -225,6 +224,7 @@ int decide_propose(const struct invocation *invocation, const char *type, json_t
 {
     struct command_error error = {0};
     struct proposal *proposal = NULL;
+    json_t *event = json_pack("{s:s, s:o}", "type", type, "payload", payload);
     struct board *board = NULL;
     uint64_t ttl_ms = 0;
     enum apm_err err = read_ttl(invocation, &ttl_ms, &error); /* before any node is asked */
@@ -233,9 +233,9 @@ int decide_propose(const struct invocation *invocation, const char *type, json_t
     if (err == APM_OK)
         err = board_read(invocation, &board, &error);
     if (err == APM_OK)
-        err = decide_draft(invocation, board, type, payload, &proposal, &error);
+        err = decide_draft(invocation, board, event, &proposal, &error);
     board_destroy(&board);
-    json_decref(payload);
+    json_decref(event);
     if (err == APM_OK)
         err = decide_approve_with(invocation, invocation->command->min, proposal, &error);
     const int code = err == APM_OK ? decide_finish(invocation, proposal, ret_is_made)

@@ -20,9 +20,9 @@ int decide_parameter(const struct invocation *invocation, const char *assignment
 
 /* The board's open proposal of this change with its approvals, or else a new one that stays open
  * for --ttl or a week. Under RULES_VOIDING it is bound to the T0 keys. The board needs its chain,
- * electors and voids. `payload` gets the expiry. */
+ * electors and voids. `event` is {type, payload}, and gets the expiry. */
 WARN_UNUSED enum apm_err decide_draft(const struct invocation *invocation,
-                                      const struct board *board, const char *type, json_t *payload,
+                                      const struct board *board, json_t *event,
                                       struct proposal **ret_proposal,
                                       struct command_error *ret_error);
 

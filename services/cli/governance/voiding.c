@@ -187,10 +187,11 @@ static enum apm_err draft(const struct invocation *invocation, const struct boar
                           const struct target *target, struct proposal **ret_void,
                           struct command_error *error)
 {
-    json_t *payload = json_pack("{s:s}", "proposal", hash_to_text(&target->id).text);
-    enum apm_err err = decide_draft(invocation, board, "ProposalVoided", payload, ret_void, error);
+    json_t *event = json_pack("{s:s, s:{s:s}}", "type", "ProposalVoided", "payload", "proposal",
+                              hash_to_text(&target->id).text);
+    enum apm_err err = decide_draft(invocation, board, event, ret_void, error);
 
-    json_decref(payload);
+    json_decref(event);
     return err == APM_OK ? decide_approve_with(invocation, 1, *ret_void, error) : err;
 }
 

@@ -98,8 +98,7 @@ static struct judgement judge(struct act act, struct span bytes)
 
 static bool opens_with_approval(const struct authority *authority, const struct bundle_view *bundle)
 {
-    return root_acts_open(authority, bundle) || (authority_next_rules(authority) >= RULES_VOIDING &&
-                                                 bundle_first_type(bundle) == EVENT_ProposalVoided);
+    return root_acts_open(authority, bundle) || bundle_first_type(bundle) == EVENT_ProposalVoided;
 }
 
 /* T0's approval in the first event is the right to all events of the bundle. */

@@ -162,6 +162,20 @@ static void rewind_to(struct world *world, uint64_t time_ms)
     apply_at(world, time_ms);
 }
 
+static uint64_t bound_expiry(const struct world *world, uint64_t life_ms)
+{
+    const struct binding binding = {t0_digest(authority_t0(world->authority)), world->time_ms};
+
+    return binding_expiry(&binding, world->time_ms + life_ms);
+}
+
+static void replace_t0(struct world *world, uint32_t first, uint32_t threshold)
+{
+    const union event_payload payload = t0_change(world, first, threshold, world->time_ms + 1);
+
+    ck_assert_int_eq(change(world, EVENT_RootSetChanged, &payload), OUTCOME_APPLIED);
+}
+
 /* ---- voids ---- */
 
 START_TEST(a_void_ends_one_proposal_of_any_kind_and_no_other)
@@ -222,6 +236,11 @@ START_TEST(a_validator_or_any_actor_submits_it)
     payload = proposal_of(world, EVENT_ValidatorAdded, START_MS + 1, approved_by_t0(2));
     ck_assert_int_eq(send_as(world, actor_key(5), EVENT_ValidatorAdded, &payload),
                      OUTCOME_PROPOSAL_VOID);
+    const uint64_t end_ms = bound_expiry(world, DAY_MS);
+    replace_t0(world, 0, 1);
+    payload = proposal_of(world, EVENT_ValidatorAdded, end_ms, approved_by_t0(2));
+    ck_assert_int_eq(send_as(world, actor_key(5), EVENT_ValidatorAdded, &payload),
+                     OUTCOME_ROOT_SET_REPLACED);
 }
 END_TEST
 
@@ -310,20 +329,6 @@ END_TEST
 
 /* ---- bindings ---- */
 
-static uint64_t bound_expiry(const struct world *world, uint64_t life_ms)
-{
-    const struct binding binding = {t0_digest(authority_t0(world->authority)), world->time_ms};
-
-    return binding_expiry(&binding, world->time_ms + life_ms);
-}
-
-static void replace_t0(struct world *world, uint32_t first, uint32_t threshold)
-{
-    const union event_payload payload = t0_change(world, first, threshold, world->time_ms + 1);
-
-    ck_assert_int_eq(change(world, EVENT_RootSetChanged, &payload), OUTCOME_APPLIED);
-}
-
 START_TEST(a_lower_threshold_revives_only_an_unbound_proposal)
 {
     const enum event_type type = kinds[_i];
@@ -393,6 +398,23 @@ START_TEST(a_former_card_is_no_former_t0_set)
 }
 END_TEST
 
+START_TEST(former_sets_are_found_in_a_ring_that_has_wrapped)
+{
+    struct world *world = world_under(RULES_VOIDING);
+    struct binding binding;
+    uint32_t cursor = 0;
+
+    world->authority->validators->n_former = 2 * FORMER_VALIDATORS_MAX - 1;
+    world->time_ms += 30 * DAY_MS;
+    replace_t0(world, 0, 1);
+    replace_t0(world, 1, 1);
+    ck_assert(authority_next_former_t0(world->authority, &cursor, &binding));
+    ck_assert(authority_next_former_t0(world->authority, &cursor, &binding));
+    ck_assert(!authority_next_former_t0(world->authority, &cursor, &binding));
+    ck_assert_uint_eq(cursor, FORMER_VALIDATORS_MAX);
+}
+END_TEST
+
 START_TEST(a_binding_holds_for_a_proposal_from_before_a_rewind)
 {
     struct world *world = world_under(RULES_VOIDING);
@@ -411,10 +433,11 @@ START_TEST(older_rules_know_neither_voids_nor_bindings)
 {
     struct world *world = world_under(RULES_VOIDING - 1);
     const uint64_t end_ms = bound_expiry(world, DAY_MS);
-
     const union event_payload payload = {
         .ProposalVoided = {numbered(1), end_ms, approved_by_t0(2)}};
-    ck_assert_int_eq(world_do(world, 0, EVENT_ProposalVoided, &payload), OUTCOME_UNKNOWN_TYPE);
+
+    ck_assert_int_eq(send_as(world, actor_key(1), EVENT_ProposalVoided, &payload),
+                     OUTCOME_UNKNOWN_TYPE);
     replace_t0(world, 0, 1);
     ck_assert_int_eq(send(world, EVENT_ParameterChanged, end_ms, approved_by_t0(1)),
                      OUTCOME_APPLIED);
@@ -436,6 +459,7 @@ UNIT_MAIN("voids", NULL, worlds_end, {
     tcase_add_loop_test(tc, no_later_set_revives_a_bound_proposal, 0, 4);
     tcase_add_test(tc, the_validators_approvals_are_not_bound);
     tcase_add_test(tc, a_former_card_is_no_former_t0_set);
+    tcase_add_test(tc, former_sets_are_found_in_a_ring_that_has_wrapped);
     tcase_add_test(tc, a_binding_holds_for_a_proposal_from_before_a_rewind);
     tcase_add_test(tc, older_rules_know_neither_voids_nor_bindings);
 })
