@@ -72,6 +72,7 @@ declare -A arguments=(
     ["fence run"]=". --token 1 -- echo run"
     ["capability grant"]="commands --grantee key.pem --right lease/issue"
     ["capability delegate"]="commands-2 --parent commands --grantee key.pem --right lease/issue"
+    ["capability amend"]="commands --leases-max 5"
     ["capability revoke"]="commands"
     ["gateway add"]="commands --callers callers --key key.pem --right commands/none"
     ["gateway rotate"]="none --callers callers"
