@@ -16,12 +16,18 @@ void newest_enter(struct epochs *epochs, const struct epoch_proof *proof)
         succession_enter(newest, core_set(epochs->driver->core), &proof->next);
 }
 
+/* These are no moves that others have just told, so they start no pause. Otherwise a node that has
+ * restarted would ignore the next move of a validator that has moved before. */
 void newest_take_cards(struct epochs *epochs)
 {
+    uint64_t next_move_ms[VALIDATORS_MAX];
+
+    memcpy(next_move_ms, epochs->newest->next_move_ms, sizeof(next_move_ms));
     for (uint32_t i = 0; i < epochs->roster->members->n; i++)
         if (succession_take_approved_card(epochs->newest, &epochs->roster->members->cards[i]) ==
             CARD_FORGED)
             LOG_WARN("card_not_signed", F_STR("id", epochs->roster->members->cards[i].id));
+    memcpy(epochs->newest->next_move_ms, next_move_ms, sizeof(next_move_ms));
 }
 
 uint64_t newest_epoch(const struct epochs *epochs)
