@@ -7,13 +7,15 @@
  * keeps the proofs and cards that lead them back. joining.c makes a validator of a candidate that
  * has caught up. recovery.c carries out what T0 decides when the quorum or history is lost, with
  * kept_cards.c, outcasts.c, pause.c and standing.c. announce.c begins an epoch for released
- * clients.
+ * clients, and followers.c tells clients of new cards.
  */
 #ifndef APM2_EPOCHS_H
 #define APM2_EPOCHS_H
 
 #include "common/platform/keys/succession.h"
+#include "common/platform/os/hash_table.h"
 #include "common/platform/service/service.h"
+#include "common/pure/base/list.h"
 #include "common/pure/cert/epoch_proof.h"
 #include "common/pure/event/outcome.h"
 #include "common/pure/read/query_table.h"
@@ -73,6 +75,14 @@ struct announcement {
     uint64_t until_ms;
 };
 
+/* Clients that get each new card at once. */
+struct followers {
+    struct hash_table by_connection;
+    struct list by_age;              /* of their last question */
+    struct sig told[VALIDATORS_MAX]; /* the signatures of the cards that need no telling */
+    uint64_t n_taken;                /* the newest succession's at that time, plus one */
+};
+
 struct epochs {
     /* Borrowed. */
     const struct service_env *env;
@@ -115,6 +125,7 @@ struct epochs {
     struct caught_up caught_up;
 
     struct announcement announcement;
+    struct followers followers;
 };
 
 void epochs_release(struct epochs *epochs);
@@ -276,6 +287,13 @@ bool announce_is_due(const struct epochs *epochs);
  * any answer to mean that the rules which it knows of are current. */
 bool announce_defers(const struct epochs *epochs, struct query_args *args);
 void announce_turn(struct epochs *epochs, uint64_t now_ms);
+
+/* ---- followers.c ---- */
+
+/* After the query `epochs` has been answered. Only an admitted connection is remembered. */
+void followers_note(struct epochs *epochs, const struct client_ref *asker, struct query_args *args);
+void followers_turn(struct epochs *epochs, uint64_t now_ms);
+void followers_release(struct followers *followers);
 
 /* ---- joining.c ---- */
 

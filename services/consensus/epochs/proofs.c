@@ -17,6 +17,7 @@ void epochs_release(struct epochs *epochs)
     epochs->n_proofs = 0;
     free(epochs->newest);
     free(epochs->kept_cards);
+    followers_release(&epochs->followers);
 }
 
 /* The place of the first later epoch. */

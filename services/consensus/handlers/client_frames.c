@@ -76,6 +76,8 @@ static void on_query(struct node *node, const struct client_ref *client, struct 
         return;
     buf_init(&body, JSON_BYTES_MAX);
     enum apm_err err = answer_open(node, client, query, &body);
+    if (err == APM_OK && query->id == QUERY_epochs)
+        followers_note(&node->epochs, client, &query->args);
     clients_answer(&node->clients, client, err, buf_span(&body));
     buf_release(&body);
 }
