@@ -68,7 +68,9 @@ APM2_API bool apm2_cluster_doubts(const struct apm2_cluster *cluster, uint32_t i
  * lost for good. What only lost validators had decided above it does not count. 0: never. */
 APM2_API uint64_t apm2_cluster_recovered_at(const struct apm2_cluster *cluster);
 /* Rises when a client or a panel hears that the validators or their keys are others. The ones that
- * are open still use the old keys: close them, and open new ones. */
+ * are open still ask the old validators: close them, and open new ones. Sessions do that
+ * themselves.
+ */
 APM2_API uint64_t apm2_cluster_epoch(const struct apm2_cluster *cluster);
 
 /* ---- keys ---- */
@@ -262,6 +264,12 @@ APM2_API void apm2_session_close(struct apm2_session **session);
 /* Begin with this node; others are asked only if it fails. It applies to all sessions that share
  * the connections. */
 APM2_API void apm2_session_prefer(struct apm2_session *session, uint32_t node);
+/* False, with UNREACHABLE, once fewer validators than a quorum have answered for a few seconds. The
+ * text says what was observed of them, and what to do if they have moved. The session keeps looking
+ * for them, and calls without a deadline keep waiting: show this text while you wait for such a
+ * call. It does not block, and sends nothing. */
+APM2_API bool apm2_session_is_in_touch(struct apm2_session *session,
+                                       struct apm2_error_detail *ret_detail);
 /* The namespace of leases, questions, records and events that name none; "kernel" at first. */
 APM2_API bool apm2_session_set_namespace(struct apm2_session *session, const char *space,
                                          struct apm2_error_detail *ret_detail);

@@ -71,6 +71,21 @@ bool apm2_query_node(struct apm2_setup setup, const struct apm2_question *questi
 /* For apm2_query_node, to a node whose genesis is not known. */
 struct apm2_cluster *apm2_cluster_of_host(const char *address, uint16_t port,
                                           const uint8_t curve_key[APM2_HASH_BYTES]);
+
+struct succession;
+
+struct apm2_roll {
+    bool has_quorum;    /* so many answer with their keys, and know of no later validators */
+    bool is_superseded; /* a later epoch is proven, but nobody has told all of its cards */
+    uint32_t n_answering;
+    uint32_t n_with_other_keys; /* at their addresses, another node of this cluster answers */
+    char observed[256];         /* of those that do not answer, in parentheses after a blank */
+};
+/* Asks the validators until a quorum has answered, or for `wait_ms`. They have to be complete, and
+ * take over the changes that are proved meanwhile. It writes no file. */
+bool apm2_roll_call(const char *genesis_path, struct succession *validators, uint64_t wait_ms,
+                    struct apm2_roll *ret_roll, struct apm2_error_detail *ret_detail);
+
 /* Sets `stretch_max_ms` for all sessions with this key. */
 void apm2_session_set_stretch(struct apm2_session *session, uint64_t max_ms);
 /* What is added to the calls' timeouts at present. */
@@ -202,6 +217,10 @@ bool apm2_call_acquire(struct apm2_session *session, const struct apm2_acquisiti
 /* The descriptor of an adopted session is also readable after the state of one of its takes or
  * leases has changed. Call this before you read their states. */
 void apm2_session_clear_news(struct apm2_session *session);
+
+/* The descriptor of this adopted session is then also readable, until the news are cleared, after
+ * the result of apm2_session_is_in_touch has changed. */
+void apm2_session_tell_outages(struct apm2_session *session);
 
 /* A take then ends with the short first term of a long lease, which is extended a moment later. A
  * holder that is done by then saves that write. */

@@ -231,18 +231,28 @@ const struct curve_key *client_connection_key(const struct client_connection *cl
     return &client->key;
 }
 
+static void note_down(struct client_connection *client)
+{
+    client->status = (struct connection_status){.state = CONNECTION_DIALING};
+    client->monitor_ms = clock_mono_ms() + BLOCKED_MS;
+}
+
+void client_connection_check(struct client_connection *client)
+{
+    if (client->status.state == CONNECTION_UP && !dialer_is_connected(&client->dialer))
+        note_down(client);
+}
+
 enum apm_err client_connection_send(struct client_connection *client, struct span body)
 {
     bool was_up = client->status.state == CONNECTION_UP;
 
     turn_dialer(client);
     bool is_sent = zmq_send(client->dealer, body.data, body.size, ZMQ_DONTWAIT) >= 0;
-    if (is_sent && !was_up) {
+    if (is_sent && !was_up)
         note_up(client);
-    } else if (!is_sent && was_up) {
-        client->status = (struct connection_status){.state = CONNECTION_DIALING};
-        client->monitor_ms = clock_mono_ms() + BLOCKED_MS;
-    }
+    else if (!is_sent && was_up)
+        note_down(client);
     return is_sent ? APM_OK : APM_ERR_BUSY;
 }
 

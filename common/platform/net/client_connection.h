@@ -54,9 +54,11 @@ struct connection_status {
     uint64_t round_trip_ms; /* as far as the last attempt to connect has shown it; 0: not at all */
 };
 
-/* Call this several times a second while it is not up. Only a failed send shows a lost connection.
- */
+/* Call this several times a second while it is not up. A lost connection shows only after a failed
+ * send, or after client_connection_check. */
 struct connection_status client_connection_status(struct client_connection *client);
+/* Notices a lost connection without sending. It takes a system call. */
+void client_connection_check(struct client_connection *client);
 /* Is a frame arriving slowly, as a large one does over a narrow link? */
 bool client_connection_is_receiving(const struct client_connection *client);
 

@@ -127,6 +127,18 @@ bool apm2_session_set_namespace(struct apm2_session *session, const char *space,
     return is_valid;
 }
 
+bool apm2_session_is_in_touch(struct apm2_session *session, struct apm2_error_detail *ret_detail)
+{
+    if (!session_enter(session, ret_detail))
+        return false;
+    const struct seats *seats = engine_seats(session->engine);
+    const bool is_outage = seats->is_outage;
+    if (is_outage && ret_detail != NULL)
+        seats_explain_outage(seats, ret_detail);
+    engine_unlock(session->engine);
+    return !is_outage;
+}
+
 void apm2_session_actor(struct apm2_session *session, uint8_t ret_key[APM2_HASH_BYTES])
 {
     engine_lock(session->engine);

@@ -4,8 +4,11 @@
 #include <stdlib.h>
 
 #include "common/platform/net/zmq_hooks.h"
+#include "common/platform/os/blocking_call.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+
+#define GREETING_MS 3000
 
 struct io_socket {
     struct client_connection *connection;
@@ -15,6 +18,7 @@ struct io_socket {
     /* Each look at a socket is a system call. While it is drained, its descriptor tells of anything
      * new. Other uses of the socket may take that news off the descriptor. */
     bool is_drained;
+    bool is_woken; /* its descriptor has told of something new since it was drained */
     bool is_up;
     bool is_polled; /* its owner calls io_wait whenever it finds nothing */
 };
@@ -96,6 +100,11 @@ bool io_receive(struct io_socket *socket, struct span *ret_frame)
     if (socket->is_drained)
         return false;
     socket->has_frame = client_connection_receive(socket->connection, &socket->frame);
+    if (socket->is_woken && !socket->has_frame) { /* the news may be the connection's end */
+        client_connection_check(socket->connection);
+        socket->has_frame = client_connection_receive(socket->connection, &socket->frame);
+    }
+    socket->is_woken = false;
     socket->is_drained =
         !socket->has_frame && socket->is_polled && socket->is_up && !socket->awaits_room;
     if (socket->has_frame)
@@ -153,8 +162,59 @@ bool io_wait(struct io_socket *const *sockets, uint32_t n, int fd, int timeout_m
     for (uint32_t i = 0; i < n; i++) {
         /* Room is reported once, because the caller may have nothing to send any more. */
         sockets[i]->awaits_room &= (items[i].revents & ZMQ_POLLOUT) == 0;
+        sockets[i]->is_woken |= sockets[i]->is_drained && items[i].revents != 0;
         sockets[i]->is_drained &= items[i].revents == 0;
         sockets[i]->is_polled = fd >= 0;
     }
     return items[n].revents != 0;
+}
+
+/* ---- greetings ---- */
+
+/* It is freed with its call. The thread uses all other members until the call is done. */
+struct io_greeting {
+    struct blocking_call *call;
+    struct greeting greeting;
+    bool has_greeting;
+    char host[];
+};
+
+static void fetch_greeting(void *work)
+{
+    struct io_greeting *fetch = work;
+    struct endpoint at;
+
+    fetch->has_greeting = endpoint_find(fetch->host, GREETING_PORT, &at) &&
+                          greeting_fetch(&at, GREETING_MS, &fetch->greeting) == 0;
+}
+
+struct io_greeting *io_greeting_start(const char *host)
+{
+    const size_t size = strlen(host) + 1;
+    struct io_greeting *fetch = mem_new(1, sizeof(*fetch) + size);
+
+    memcpy(fetch->host, host, size);
+    fetch->call = blocking_call_start(fetch_greeting, free, fetch);
+    if (fetch->call != NULL)
+        return fetch;
+    free(fetch);
+    return NULL;
+}
+
+bool io_greeting_is_done(const struct io_greeting *fetch)
+{
+    return blocking_call_is_done(fetch->call);
+}
+
+const struct greeting *io_greeting_result(const struct io_greeting *fetch)
+{
+    return fetch->has_greeting ? &fetch->greeting : NULL;
+}
+
+void io_greeting_end(struct io_greeting **fetch)
+{
+    struct blocking_call *call = *fetch != NULL ? (*fetch)->call : NULL;
+
+    blocking_call_end(&call);
+    *fetch = NULL;
 }

@@ -7,6 +7,7 @@
 #define APM2_IO_H
 
 #include "common/platform/net/client_connection.h"
+#include "common/platform/net/greeting.h"
 #include "common/platform/os/clock.h"
 
 /* Monotonic, and goes on while the machine is suspended. All timers use this clock. */
@@ -41,6 +42,17 @@ struct connection_status io_status(struct io_socket *socket);
 const struct curve_key *io_key(const struct io_socket *socket);
 /* For apm2_client_fd. */
 int io_descriptor(struct io_socket *socket);
+
+/* Fetches the greeting at a host's default greeting port, on a thread that ends within seconds. */
+struct io_greeting;
+
+/* NULL: no thread or descriptor is to be had. */
+struct io_greeting *io_greeting_start(const char *host);
+bool io_greeting_is_done(const struct io_greeting *fetch);
+/* Once it is done. NULL: no greeting has come. */
+const struct greeting *io_greeting_result(const struct io_greeting *fetch);
+/* At any time. NULL is fine. */
+void io_greeting_end(struct io_greeting **fetch);
 
 #define IO_WAIT_MAX (2u * VALIDATORS_MAX)
 /* Waits until a socket has a frame, has connected or has room again, or `fd` (-1: none) is

@@ -1,3 +1,4 @@
+#include <libgen.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,18 +36,21 @@ bool cluster_fail_to_read(struct apm2_error_detail *ret_detail, enum apm_err err
 }
 
 /* On a host without a node, validators.json beside genesis tells who came later: a copy of a
- * node's, or what was learned last time. */
+ * node's, or what was learned last time. The program may change its directory afterwards. */
 static void follow_beside(struct apm2_cluster *cluster, const char *genesis_path)
 {
-    const char *slash = strrchr(genesis_path, '/');
-    char dir[sizeof(cluster->dir)];
-    int size = slash != NULL ? (int)(slash - genesis_path) : 1;
+    char *current = genesis_path[0] != '/' ? getcwd(NULL, 0) : NULL;
+    const bool is_prefixed = current != NULL && strlen(current) + strlen(genesis_path) <
+                                                    sizeof(cluster->beside_genesis.dir) - 1;
+    char *path =
+        is_prefixed ? mem_printf("%s/%s", current, genesis_path) : mem_strdup(genesis_path);
 
-    if (snprintf(dir, sizeof(dir), "%.*s", size, slash != NULL ? genesis_path : ".") >=
-        (int)sizeof(dir))
-        return;
-    apm2_cluster_follow(cluster, dir);
-    memcpy(cluster->dir, dir, sizeof(dir));
+    (void)snprintf(cluster->shown_path, sizeof(cluster->shown_path), "%s",
+                   strlen(path) < sizeof(cluster->shown_path) ? path : "genesis.json");
+    cluster_begin_with_file(cluster, dirname(path), &cluster->beside_genesis);
+    cluster->writes_file = true;
+    free(path);
+    free(current);
 }
 
 bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_cluster,
@@ -65,8 +69,6 @@ bool apm2_cluster_open(const char *genesis_path, struct apm2_cluster **ret_clust
     struct apm2_cluster *cluster = mem_new(1, sizeof(*cluster));
     cluster->genesis = genesis;
     cluster->queue = CLIENT_QUEUE_MANY;
-    membership_of_genesis(genesis, &cluster->members);
-    cluster_begin(cluster, &cluster->members);
     follow_beside(cluster, genesis_path);
     *ret_cluster = cluster;
     return true;
@@ -91,13 +93,8 @@ struct apm2_cluster *apm2_cluster_of_host(const char *address, uint16_t port,
 
 void apm2_cluster_follow(struct apm2_cluster *cluster, const char *run_dir)
 {
-    struct membership_view *view = mem_new(1, sizeof(*view));
-
-    membership_follow(run_dir, cluster->genesis, view);
-    cluster_begin(cluster, &view->members);
-    cluster->dir[0] = 0;                                         /* it is the node's own file */
-    memset(cluster->is_doubted, 0, sizeof(cluster->is_doubted)); /* places may have changed */
-    free(view);
+    cluster_begin_with_file(cluster, run_dir, &cluster->of_node);
+    cluster->writes_file = false; /* the node keeps its own */
 }
 
 void apm2_cluster_close(struct apm2_cluster **cluster)
@@ -106,6 +103,8 @@ void apm2_cluster_close(struct apm2_cluster **cluster)
         return;
     genesis_destroy(&(*cluster)->genesis);
     free((*cluster)->newest);
+    free((*cluster)->beside_genesis.later);
+    free((*cluster)->of_node.later);
     lineage_release(&(*cluster)->lineage);
     known_types_release(&(*cluster)->types);
     if ((*cluster)->network != NULL && !cluster_is_inherited(*cluster))

@@ -15,15 +15,32 @@
 #include "services/libapm2/cluster/known_types.h"
 #include "services/libapm2/base/io.h"
 #include "services/libapm2/base/failure.h"
+#include "services/libapm2/base/file_version.h"
 #include "services/libapm2/base/timing.h"
+
+/* A validators.json that others may write while this program runs. */
+struct validators_file {
+    char dir[256]; /* "": there is none */
+    struct file_version version;
+    struct membership *later; /* its content, if that was of a later epoch than the known one */
+};
 
 struct apm2_cluster {
     struct genesis *genesis;
-    struct membership members;  /* whom clients connect to; only its cards are ever newer */
-    struct succession *newest;  /* as far as nodes have told */
+    char shown_path[96];       /* of genesis, for hints */
+    struct succession *newest; /* as far as nodes have proved it; cards may be missing */
+    uint64_t newest_recovered_epoch;
+    /* These five take over what `newest` says whenever it has all cards. */
+    struct membership members; /* whom clients connect to; only its cards are ever newer */
+    uint64_t departed;         /* a bit for each of the members that is no validator any more */
+    uint64_t epoch;
+    uint64_t recovered_epoch; /* of the last recovery since it was opened; 0: there was none */
+    uint64_t n_cards_taken;
+
+    struct validators_file beside_genesis, of_node;
+    uint64_t looked_ms;         /* at these files */
+    bool writes_file;           /* the one beside genesis */
     struct lineage lineage;     /* the epochs of the last proof; n = 0: there was none */
-    uint64_t epoch;             /* of the cards */
-    char dir[256];              /* where they are kept; "": nowhere */
     struct io_network *network; /* NULL until the first client */
     const char *local_socket;   /* of the only node that is asked; NULL: its client port */
     pid_t process;              /* that has opened clients; 0: none has */
@@ -80,7 +97,22 @@ void key_wipe(struct apm2_key *key);
 
 /* From these validators on, nodes tell who came later. */
 void cluster_begin(struct apm2_cluster *cluster, const struct membership *known);
-/* A node's answer to "epochs". True: it has more to tell. */
-bool cluster_hear(struct apm2_cluster *cluster, struct span answer);
+/* Likewise with those of the file in `dir`, or else of genesis. `file` is then looked at. */
+void cluster_begin_with_file(struct apm2_cluster *cluster, const char *dir,
+                             struct validators_file *file);
+/* Reads the files that have changed, unless it has looked within this time. */
+void cluster_look(struct apm2_cluster *cluster, uint64_t interval_ms);
+/* The validators of a later epoch that a file names, and no node has proved yet. NULL: none. */
+const struct membership *cluster_unproven(const struct apm2_cluster *cluster);
+
+enum hearing {
+    HEARD_NOTHING, /* or what does not hold */
+    HEARD_CLAIM,   /* of a later epoch, without its proof */
+    HEARD_PART,    /* the node has more to prove */
+    HEARD_ALL,
+};
+
+/* A node's answer to "epochs". */
+enum hearing cluster_hear(struct apm2_cluster *cluster, struct span answer);
 
 #endif

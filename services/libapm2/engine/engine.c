@@ -9,6 +9,7 @@
 #include "services/libapm2/base/latch.h"
 #include "services/libapm2/engine/request.h"
 #include "services/libapm2/engine/height.h"
+#include "services/libapm2/engine/session.h"
 
 /* poll does not count the time for which the machine is suspended, and names are looked up only
  * while the connections are used. */
@@ -150,7 +151,7 @@ static struct failover_nodes survey(const struct engine *engine)
         nodes.down |= node < nodes.n ? seat_bit(node) : 0;
         is_any_up |= link_is_up(link);
     }
-    nodes.down = is_any_up ? nodes.down : 0;
+    nodes.down = (is_any_up ? nodes.down : 0) | cluster->departed;
     return nodes;
 }
 
@@ -172,6 +173,7 @@ static void judge_first(struct engine *engine, const struct failover_nodes *node
                              now_ms >= failover->turned_ms + BLOCKED_SLEEP_MS) ||
                             (seats->n == 1 && link_is_out_of_reach(first) &&
                              now_ms >= failover->turned_ms + RETRY_SILENCE_MS);
+    failover->is_failing |= link_is_failing(first) && link_has_departed(first);
     if (engine->is_only_node)
         failover->is_failing = failover->has_refused = false;
 }
@@ -186,6 +188,7 @@ static void choose_node(struct engine *engine)
     uint64_t now_ms = io_now_ms();
 
     engine->preferred = 0;
+    height_follow_recovery(engine);
     if (engine->signed_in != engine->key.n_changes) {
         engine->signed_in = engine->key.n_changes;
         seats_sign_in(seats, &engine->key.key);
@@ -204,6 +207,13 @@ static void choose_node(struct engine *engine)
         engine->seats_version = seats->generation + seats->n_connects;
         tasks_soon(&engine->on_seats);
     }
+}
+
+static void tell_of_outage(struct engine *engine)
+{
+    if (engine->is_outage != engine_seats(engine)->is_outage && engine->outage_listener != NULL)
+        session_tell_news(engine->outage_listener);
+    engine->is_outage = engine_seats(engine)->is_outage;
 }
 
 /* These two return false if their time was over before their work. */
@@ -252,6 +262,7 @@ static void work(struct engine *engine, struct engine_sleep *ret_sleep)
     bool has_work = !receive(engine);
 
     seats_maintain(&engine->panel->seats);
+    tell_of_outage(engine);
     choose_node(engine); /* so that no step asks a node that has just refused */
     has_work |= !run_tasks(engine);
     choose_node(engine);

@@ -37,11 +37,6 @@ struct task_link {
     struct task *task;
 };
 
-/* Tells whether a file has been replaced or changed. Zeroed: it cannot be seen. */
-struct file_version {
-    uint64_t device, inode, size, changed_ns;
-};
-
 struct engine_key {
     struct apm2_key key;
     char *path; /* NULL: it is never read again */
@@ -69,9 +64,10 @@ struct engine_requests {
 struct engine_height {
     struct task task;
     struct account_poll *poll;
-    uint64_t agreed;  /* of the newest outcome */
-    uint64_t newest;  /* that, or a later one that a single node has told since */
-    uint64_t told_ms; /* 0: it has to be asked for */
+    uint64_t agreed;          /* of the newest outcome */
+    uint64_t newest;          /* that, or a later one that a single node has told since */
+    uint64_t told_ms;         /* 0: it has to be asked for */
+    uint64_t recovered_epoch; /* the cluster's; a later recovery may have cut these heights */
 };
 
 /* State that a higher layer keeps once for each engine. */
@@ -118,6 +114,8 @@ struct engine {
     struct failover failover;
     uint64_t seats_version; /* the seats' generation plus n_connects, when `on_seats` last ran */
     struct list on_seats;   /* of task_link: they run when a link comes up or the seats change */
+    bool is_outage;         /* the seats', as of the last turn */
+    struct apm2_session *outage_listener; /* gets news when that changes; NULL: nobody does */
 
     struct engine_key key;
     struct engine_height height;
@@ -201,10 +199,6 @@ void engine_thread_join(struct engine *engine);
 bool engine_wait(struct engine *engine, pthread_cond_t *condition, uint64_t until_ms);
 
 /* ---- engine_key.c ---- */
-
-/* Needs no lock. */
-struct file_version file_version_of(const char *path);
-bool file_version_eq(const struct file_version *a, const struct file_version *b);
 
 /* After a refusal: the key may have been rotated. If its file holds another one now, that is used
  * from now on. */

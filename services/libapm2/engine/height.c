@@ -179,3 +179,12 @@ void height_init(struct engine *engine)
 {
     engine->height.task = (struct task){.engine = engine, .step = step};
 }
+
+void height_follow_recovery(struct engine *engine)
+{
+    struct engine_height *height = &engine->height;
+
+    if (height->recovered_epoch != engine->cluster->recovered_epoch)
+        height->agreed = height->told_ms = 0;
+    height->recovered_epoch = engine->cluster->recovered_epoch;
+}

@@ -30,5 +30,7 @@ void account_poll_explain(const struct account_poll *poll, struct apm2_error_det
 
 /* The engine's own task polls while requests wait in `unsigned_ones`. */
 void height_init(struct engine *engine);
+/* After a recovery the chain may be shorter than it was, so its height is asked for again. */
+void height_follow_recovery(struct engine *engine);
 
 #endif

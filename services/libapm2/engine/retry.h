@@ -34,8 +34,9 @@ struct failover_nodes {
     uint32_t n, present;
     const bool *is_doubted; /* it contradicted the others */
     const bool *is_witness; /* it answered lately */
-    uint64_t down;          /* a bit for each node that is not connected, although another is */
-    uint64_t allowance_ms;  /* for a round trip */
+    /* A bit for each former validator, and for each node that is not connected while another is. */
+    uint64_t down;
+    uint64_t allowance_ms; /* for a round trip */
 };
 
 /* When the present node counts as silent. The time doubles whenever all were tried in vain. */

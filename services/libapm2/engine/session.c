@@ -88,6 +88,15 @@ void apm2_session_clear_news(struct apm2_session *session)
     engine_unlock(session->engine);
 }
 
+void apm2_session_tell_outages(struct apm2_session *session)
+{
+    engine_lock(session->engine);
+    session->engine->outage_listener = session;
+    if (session->engine->is_outage)
+        session_tell_news(session);
+    engine_unlock(session->engine);
+}
+
 void apm2_session_extend_later(struct apm2_session *session)
 {
     engine_lock(session->engine);

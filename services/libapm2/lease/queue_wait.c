@@ -83,6 +83,7 @@ struct queue_wait *queue_wait_new(struct task *owner, const struct queue_plan *p
 
     wait->plan = *plan;
     wait->fanout = (struct fanout){.owner = owner, .rules = &rules};
+    wait->recovered_epoch = owner->engine->cluster->recovered_epoch;
     wait->claim_ms = plan->is_granted ? 0 : io_now_ms() + REFRESH_MS;
     return wait;
 }
@@ -140,6 +141,16 @@ static enum queue_news watch_place(struct queue_wait *wait, uint64_t now_ms)
     return QUEUE_WAITING;
 }
 
+/* A recovery may have cut the place, and the height that the queries wait for. A claim tells. */
+static void claim_after_recovery(struct queue_wait *wait)
+{
+    const uint64_t recovered_epoch = wait->fanout.owner->engine->cluster->recovered_epoch;
+
+    if (wait->recovered_epoch != recovered_epoch)
+        wait->claim_ms = 0;
+    wait->recovered_epoch = recovered_epoch;
+}
+
 enum queue_news queue_wait_step(struct queue_wait *wait, uint64_t now_ms)
 {
     if (wait->claim != NULL && !request_is_done(wait->claim))
@@ -148,6 +159,7 @@ enum queue_news queue_wait_step(struct queue_wait *wait, uint64_t now_ms)
     if (news != QUEUE_WAITING)
         return news;
     request_free(&wait->claim);
+    claim_after_recovery(wait);
     if (!wait->plan.is_granted && !wait->lacks_key)
         news = watch_place(wait, now_ms);
     if (news != QUEUE_WAITING)

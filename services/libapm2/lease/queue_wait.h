@@ -34,6 +34,7 @@ struct queue_wait {
     struct place_report reports[VALIDATORS_MAX], report;
     struct request *claim;
     uint64_t claimed_ms, claim_ms; /* when the place was last claimed, and is to be again */
+    uint64_t recovered_epoch;      /* the cluster's, as of the last step */
     bool lacks_key;                /* the key was rotated, and the place is kept for the new one */
 };
 

@@ -14,7 +14,6 @@
 #include "common/pure/read/query_table.h"
 
 #define DETAIL_BYTES_MAX (LARGE_JSON_BYTES_MAX + 1u)
-#define FOLLOW_EVERY_MS 10000u
 /* The time of a larger request says more about bandwidth than about distance. */
 #define TIMED_BYTES_MAX (16u * KIB)
 /* For so long after a typed reply, reads are sent as typed messages. libzmq reconnects unnoticed,
@@ -31,8 +30,7 @@ struct apm2_client {
     struct io_socket *socket;
     struct client_traffic traffic;
     uint64_t timed_request, timed_ms; /* one request at a time is timed; 0 ms: none */
-    uint64_t follow_ms;               /* when it is asked next who the validators are */
-    bool awaits_epochs;               /* the answer to that */
+    struct inquiry inquiry;
     struct hash chain;
     bool is_signed_in;
     struct key actor;
@@ -45,15 +43,13 @@ struct apm2_client {
     uint8_t *staged; /* the messages of a batch under construction; NULL until the first */
 };
 
-bool client_open(struct apm2_cluster *cluster, uint32_t node, struct client_options options,
-                 struct apm2_client **ret_client, struct apm2_error_detail *ret_detail)
+bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
+                    struct client_options options, struct apm2_client **ret_client,
+                    struct apm2_error_detail *ret_detail)
 {
-    if (node >= cluster->members.n)
-        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "no such node");
     if (cluster_is_inherited(cluster))
         return apm2_fail_forked(ret_detail);
     cluster->process = getpid();
-    const struct card *card = &cluster->members.cards[node];
     struct io_socket *socket = NULL;
     const struct client_target target = {
         card->address,  card->client_port,   &card->services[CARD_CONSENSUS].curve,
@@ -70,6 +66,7 @@ bool client_open(struct apm2_cluster *cluster, uint32_t node, struct client_opti
     client->cluster = cluster;
     client->socket = socket;
     client->chain = cluster->genesis->chain;
+    client->inquiry.wants_news = options.is_observed;
     /* Not cleared, so that only the pages in use take memory. */
     client->out = mem_resize(NULL, CLIENT_LISTENER_FRAME_BYTES_MAX);
     client->detail = mem_resize(NULL, DETAIL_BYTES_MAX);
@@ -77,6 +74,14 @@ bool client_open(struct apm2_cluster *cluster, uint32_t node, struct client_opti
         apm2_client_sign_in(client, options.key);
     *ret_client = client;
     return true;
+}
+
+bool client_open(struct apm2_cluster *cluster, uint32_t node, struct client_options options,
+                 struct apm2_client **ret_client, struct apm2_error_detail *ret_detail)
+{
+    if (node >= cluster->members.n)
+        return apm2_fail(ret_detail, APM_ERR_BAD_INPUT, "no such node");
+    return client_open_at(cluster, &cluster->members.cards[node], options, ret_client, ret_detail);
 }
 
 bool apm2_client_new(struct apm2_cluster *cluster, uint32_t node, struct apm2_client **ret_client,
@@ -169,15 +174,15 @@ static bool send_query(struct apm2_client *client, const struct wire_query *quer
 void client_follow(struct apm2_client *client)
 {
     uint64_t now_ms = io_now_ms();
-    char args[64];
+    char args[96];
 
-    if (now_ms < client->follow_ms || client->cluster->is_lone_host)
+    if (!inquiry_is_due(&client->inquiry, now_ms) || client->cluster->is_lone_host)
         return;
     /* Without "knows_rules", the validators would begin an epoch to prove them (EPOCH 9). */
-    int size =
-        snprintf(args, sizeof(args), "{\"after\":%llu%s}",
-                 (unsigned long long)client->cluster->newest->members.set.epoch,
-                 client->cluster->genesis->is_compatible_form ? ",\"knows_rules\":true" : "");
+    int size = snprintf(args, sizeof(args), "{\"after\":%llu%s%s}",
+                        (unsigned long long)client->cluster->newest->members.set.epoch,
+                        client->cluster->genesis->is_compatible_form ? ",\"knows_rules\":true" : "",
+                        client->inquiry.wants_news ? ",\"follow\":true" : "");
     struct wire_query query = {
         .request = FOLLOW_REQUEST,
         .verb = span_of("epochs", strlen("epochs")),
@@ -186,8 +191,12 @@ void client_follow(struct apm2_client *client)
     if (!send_query(client, &query, NULL))
         return;
     start_timing(client, FOLLOW_REQUEST);
-    client->follow_ms = now_ms + FOLLOW_EVERY_MS;
-    client->awaits_epochs = true;
+    inquiry_note_asked(&client->inquiry, client->cluster->members.n, now_ms);
+}
+
+struct inquiry *client_inquiry(struct apm2_client *client)
+{
+    return &client->inquiry;
 }
 
 bool apm2_client_submit(struct apm2_client *client, uint64_t request,
@@ -502,9 +511,9 @@ static bool take(struct apm2_client *client, struct span bytes, struct apm2_repl
         keep_texts(client, message.answer.error, message.answer.body, reply);
         if (reply->request != FOLLOW_REQUEST)
             return true;
-        if (client->awaits_epochs && cluster_hear(client->cluster, message.answer.body))
-            client->follow_ms = 0;
-        client->awaits_epochs = false;
+        if (inquiry_admit(&client->inquiry, message.answer.body.size))
+            inquiry_note_heard(&client->inquiry,
+                               cluster_hear(client->cluster, message.answer.body));
     }
     return false;
 }

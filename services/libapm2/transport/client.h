@@ -5,7 +5,7 @@
 #define APM2_CLIENT_H
 
 #include "common/pure/read/typed_read.h"
-#include "services/libapm2/cluster/cluster.h"
+#include "services/libapm2/transport/inquiry.h"
 
 /* What a reply holds beyond its public fields. */
 struct apm2_leases {
@@ -32,15 +32,20 @@ void reply_note(const struct apm2_reply *reply, uint32_t event, char *ret_text, 
 #define CLIENT_TURN_MS 2u
 
 struct client_options {
-    bool is_observed;           /* as in struct client_target */
+    bool is_observed; /* as in struct client_target; the node then also sends new cards unasked */
     const struct apm2_key *key; /* the client signs in with it, unless it is NULL */
 };
 
 /* As apm2_client_new. */
 bool client_open(struct apm2_cluster *cluster, uint32_t node, struct client_options options,
                  struct apm2_client **ret_client, struct apm2_error_detail *ret_detail);
-/* Asks the node who the validators are, unless it was asked within the last ten seconds. */
+/* The same for any card, of which it takes the address, the client port and the transport key. */
+bool client_open_at(struct apm2_cluster *cluster, const struct card *card,
+                    struct client_options options, struct apm2_client **ret_client,
+                    struct apm2_error_detail *ret_detail);
+/* Asks the node who the validators are, if its inquiry is due. */
 void client_follow(struct apm2_client *client);
+struct inquiry *client_inquiry(struct apm2_client *client);
 /* The messages submit_quietly and await_outcome. False: nothing was sent. */
 bool client_submit_quietly(struct apm2_client *client, uint64_t request,
                            const struct apm2_bundle *bundle, struct apm2_error_detail *ret_detail);

@@ -2,6 +2,7 @@
 
 #include "common/platform/os/log.h"
 #include "common/pure/base/hash.h"
+#include "services/libapm2/base/seat_set.h"
 
 /* How long a link may be down in each state before its node counts as out of reach. */
 #define REFUSED_MS 1500u
@@ -19,6 +20,7 @@
 #define HOLDER_MS 60000u
 /* A node without a quorum takes 2 s to say so. */
 #define ANSWERING_MS 2500u
+#define MUTE_MS 6000u
 
 static struct hash endpoint_of(const struct link *link)
 {
@@ -65,12 +67,15 @@ void link_close(struct link *link)
     link->changed_ms = 0;
 }
 
-void link_check_card(struct link *link)
+bool link_check_card(struct link *link)
 {
     const struct hash endpoint = endpoint_of(link);
 
-    if (!hash_eq(&endpoint, &link->endpoint))
-        link_close(link);
+    if (hash_eq(&endpoint, &link->endpoint))
+        return false;
+    link_close(link);
+    scout_release(&link->scout, link->cluster);
+    return true;
 }
 
 bool link_observe(struct link *link)
@@ -79,8 +84,10 @@ bool link_observe(struct link *link)
 
     if (link->client != NULL)
         link->status = io_status(client_socket(link->client));
-    if (link_is_up(link) != was_up)
+    if (link_is_up(link) != was_up) {
         link->changed_ms = io_now_ms();
+        link->scout.finding = SCOUT_NOTHING;
+    }
     return link_is_up(link) && !was_up;
 }
 
@@ -188,6 +195,29 @@ bool link_is_failing(const struct link *link)
     return was_lost || link->is_over_limit || link_is_refused(link) || link_is_out_of_reach(link);
 }
 
+bool link_is_mute(const struct link *link)
+{
+    const uint64_t since_ms = link_is_up(link) ? client_traffic(link->client)->unanswered_ms : 0;
+
+    return since_ms != 0 && io_now_ms() >= since_ms + MUTE_MS + allowance_ms(link) &&
+           !link_is_receiving(link);
+}
+
+uint64_t link_lost_ms(const struct link *link)
+{
+    if (link_is_mute(link))
+        return client_traffic(link->client)->unanswered_ms + MUTE_MS;
+    return link_is_failing(link) && !link_is_over_limit(link) ? link->changed_ms : 0;
+}
+
+bool link_has_departed(const struct link *link)
+{
+    const struct apm2_cluster *cluster = link->cluster;
+    const uint32_t index = member_index(&cluster->members, link->node);
+
+    return index == cluster->members.n || seats_have(cluster->departed, index);
+}
+
 uint64_t link_silence_ms(const struct link *link)
 {
     if (!link_is_up(link) || link_is_receiving(link))
@@ -220,5 +250,9 @@ const char *link_trouble(const struct link *link)
         return "its answer is still arriving";
     if (link->client == NULL || (link_is_up(link) && is_answering(link)))
         return NULL;
+    if (link_is_refused(link) && link->scout.finding == SCOUT_OTHER_CLUSTER)
+        return "a node of another cluster answers there";
+    if (link_is_refused(link) && link->scout.finding == SCOUT_OTHER_KEYS)
+        return "a node with other keys answers there, and proves no change";
     return texts[link->status.state];
 }

@@ -7,7 +7,7 @@
 #ifndef APM2_LINK_H
 #define APM2_LINK_H
 
-#include "services/libapm2/transport/client.h"
+#include "services/libapm2/transport/scout.h"
 
 #define SEAT_NONE UINT32_MAX
 
@@ -30,12 +30,13 @@ struct link {
     uint32_t n_closings, n_stalls;
     bool is_over_limit;
     bool lacks_descriptors;
+    struct scout scout; /* finds out who else answers at the node's address */
 };
 
 bool link_open(struct link *link, bool is_urgent, struct apm2_error_detail *ret_detail);
 void link_close(struct link *link);
-/* Closes it if the node's card names another address or key by now. */
-void link_check_card(struct link *link);
+/* Closes it if the node's card names another address or key by now, and then returns true. */
+bool link_check_card(struct link *link);
 /* Reads the connection's state. Returns true if it has come up. */
 bool link_observe(struct link *link);
 /* Replaces a dead connection. Returns when to observe it again. No reply may be in use. */
@@ -55,6 +56,12 @@ bool link_is_over_limit(const struct link *link);
 bool link_is_out_of_reach(const struct link *link);
 /* It is down, and not just making its first connection. */
 bool link_is_failing(const struct link *link);
+/* It is up, but has owed an answer for longer than any query waits at a node. */
+bool link_is_mute(const struct link *link);
+/* Since when it has been failing or mute. 0: it is neither, or its node is only full. */
+uint64_t link_lost_ms(const struct link *link);
+/* Its node is no validator any more. */
+bool link_has_departed(const struct link *link);
 /* A message of this node is arriving slowly, so asking it again would only add to the queue. A liar
  * can keep this up for ever, so it is no reason to wait long before asking others. */
 bool link_is_receiving(const struct link *link);

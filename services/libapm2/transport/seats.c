@@ -5,6 +5,7 @@
 
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
+#include "common/pure/cert/cert.h"
 #include "common/platform/os/descriptors.h"
 #include "common/platform/os/buf.h"
 #include "services/libapm2/transport/agreement.h"
@@ -14,6 +15,9 @@
 #define DESCRIPTORS_TO_CONNECT 2u
 /* A shorter round trip is not worth mentioning in an error. */
 #define NOTABLE_MS 50u
+/* Too few validators have to answer for so long, and for the round trips of a new connection. */
+#define OUTAGE_MS 4000u
+#define OUTAGE_ROUND_TRIPS 6u
 
 static struct link *find_link(const struct seats *seats, const char *node)
 {
@@ -52,41 +56,39 @@ static void add_seat(struct seats *seats, const char *node)
 static void drop_link(struct seats *seats, uint32_t i)
 {
     link_close(seats->links[i]);
+    scout_release(&seats->links[i]->scout, seats->cluster);
     free(seats->links[i]);
     seats->links[i] = seats->links[--seats->n_links];
 }
 
-static bool is_validator(const struct seats *seats, const char *node)
+static uint32_t count_validators(const struct apm2_cluster *cluster)
 {
-    const struct membership *members = &seats->cluster->newest->members;
-
-    return member_index(members, node) < members->n;
+    return cluster->members.n - seats_count(cluster->departed);
 }
 
 /* A first node that is no validator any more may lie beside f of them. */
-static void assign(struct seats *seats, const char *first)
+static void assign(struct seats *seats, uint32_t first)
 {
-    const struct membership *members = &seats->cluster->newest->members;
-    uint32_t at = member_index(members, first);
+    const struct apm2_cluster *cluster = seats->cluster;
+    const struct membership *members = &cluster->members;
 
     for (uint32_t i = seats->n_links; i-- > 0;) {
         seats->links[i]->seat = SEAT_NONE;
-        link_check_card(seats->links[i]);
-        if (!is_validator(seats, seats->links[i]->node) &&
-            strcmp(seats->links[i]->node, first) != 0)
+        (void)link_check_card(seats->links[i]);
+        if (link_has_departed(seats->links[i]) &&
+            strcmp(seats->links[i]->node, members->cards[first].id) != 0)
             drop_link(seats, i);
     }
     seats->generation++;
-    seats->epoch = seats->cluster->epoch;
+    seats->epoch = cluster->epoch;
     seats->n = seats->first = 0;
-    seats->n_needed = seats->trusts_first ? 1 : agreement_needed(members->n) + (at == members->n);
-    add_seat(seats, first);
-    for (uint32_t i = 1; !seats->trusts_first && i <= members->n && seats->n < VALIDATORS_MAX;
-         i++) {
-        const char *node = members->cards[(at + i) % members->n].id;
-        if (node[0] != 0 && strcmp(node, first) != 0)
-            add_seat(seats, node);
-    }
+    seats->n_needed = seats->trusts_first ? 1
+                                          : agreement_needed(count_validators(cluster)) +
+                                                seats_have(cluster->departed, first);
+    add_seat(seats, members->cards[first].id);
+    for (uint32_t i = 1; !seats->trusts_first && i < members->n; i++)
+        if (!seats_have(cluster->departed, (first + i) % members->n))
+            add_seat(seats, members->cards[(first + i) % members->n].id);
 }
 
 /* A link that cannot be opened now is tried again when it is needed. */
@@ -101,12 +103,12 @@ bool seats_turn_to(struct seats *seats, uint32_t node)
     const struct link *link = seats_link_of(seats, node);
     bool keeps_seats =
         link != NULL && link->seat != SEAT_NONE && seats->epoch == seats->cluster->epoch &&
-        (link->seat == seats->first || is_validator(seats, seats->seated[seats->first]->node));
+        (link->seat == seats->first || !link_has_departed(seats->seated[seats->first]));
 
     if (keeps_seats)
         seats->first = link->seat;
     else
-        assign(seats, seats->cluster->members.cards[node].id);
+        assign(seats, node);
     open_seats(seats, seat_bit(seats->first) | seats_usual(seats));
     return !keeps_seats;
 }
@@ -125,6 +127,7 @@ void seats_release(struct seats *seats)
 {
     while (seats->n_links > 0)
         drop_link(seats, 0);
+    search_release(&seats->search, seats->cluster);
 }
 
 /* ---- observing ---- */
@@ -158,19 +161,76 @@ static void estimate(struct seats *seats)
     seats->distance_ms = distances_ms[rank];
 }
 
-/* A node that has taken new keys ends every handshake, and only the others can tell those keys. */
-static void ask_others_for_cards(struct seats *seats)
+/* Only the other validators can tell where a lost node is now, or who came after a former one. */
+static void open_all_validators(struct seats *seats)
 {
-    const struct membership *members = &seats->cluster->newest->members;
+    const struct apm2_cluster *cluster = seats->cluster;
 
-    for (uint32_t i = 0; i < members->n && seats->n_links < VALIDATORS_MAX; i++)
-        if (members->cards[i].id[0] != 0)
-            (void)link_open(link_for(seats, members->cards[i].id), false, NULL);
+    for (uint32_t i = 0; i < cluster->members.n && seats->n_links < VALIDATORS_MAX; i++)
+        if (!seats_have(cluster->departed, i))
+            (void)link_open(link_for(seats, cluster->members.cards[i].id), false, NULL);
+}
+
+/* A node that has moved keeps its seat, so a move disturbs no request to the others. */
+static void follow_cards(struct seats *seats)
+{
+    seats->n_cards_taken = seats->cluster->n_cards_taken;
+    for (uint32_t i = 0; i < seats->n_links; i++) {
+        const bool was_open = seats->links[i]->client != NULL;
+        if (link_check_card(seats->links[i]) && was_open)
+            (void)link_open(seats->links[i], false, NULL);
+    }
+}
+
+/* A node that has not been needed yet, or is only full, is not absent. */
+static bool is_absent(const struct link *link)
+{
+    return link->client != NULL && !link_is_over_limit(link) &&
+           (!link_is_up(link) || link_is_mute(link));
+}
+
+static bool are_too_few(const struct seats *seats)
+{
+    const uint64_t absent = seats_where(seats, is_absent);
+
+    if (absent == 0 || seats->trusts_first)
+        return absent != 0;
+    const uint64_t validators = seats_all(seats) & ~seats_where(seats, link_has_departed);
+    return validators == 0 ||
+           seats_count(validators & ~absent) < quorum_size(seats_count(validators));
+}
+
+static void judge_outage(struct seats *seats, uint64_t now_ms)
+{
+    if (!are_too_few(seats)) {
+        seats->too_few_ms = 0;
+        seats->is_outage = false;
+    } else if (seats->too_few_ms == 0) {
+        seats->too_few_ms = now_ms;
+    } else if (now_ms >= seats->too_few_ms + OUTAGE_MS + OUTAGE_ROUND_TRIPS * seats->allowance_ms) {
+        seats->is_outage = true;
+    }
+}
+
+static void search(struct seats *seats, bool needs_others, uint64_t now_ms)
+{
+    if (seats->cluster->is_lone_host || seats->cluster->local_socket != NULL)
+        return;
+    if (needs_others)
+        open_all_validators(seats);
+    const struct search_field field = {seats->cluster, seats->links, seats->n_links,
+                                       seats->is_outage};
+    seats->maintain_ms = min_u64(seats->maintain_ms, search_turn(&seats->search, &field, now_ms));
+    if (seats->n_cards_taken != seats->cluster->n_cards_taken) {
+        follow_cards(seats);
+        seats->maintain_ms = now_ms;
+    }
 }
 
 void seats_maintain(struct seats *seats)
 {
     const struct link *first = seats->seated[seats->first];
+    const bool has_first_departed = seats->cluster->departed != 0 && link_has_departed(first);
     uint64_t now_ms = io_now_ms();
     bool needs_spare = false;
 
@@ -179,7 +239,10 @@ void seats_maintain(struct seats *seats)
         struct link *link = seats->links[i];
         bool is_new = link_observe(link);
         seats->n_connects += is_new;
-        if (link_is_up(link) && (is_new || link == first || !link_is_up(first)))
+        if (is_new)
+            inquiry_hurry(client_inquiry(link->client));
+        if (link_is_up(link) &&
+            (is_new || link == first || !link_is_up(first) || has_first_departed))
             client_follow(link->client);
         seats->maintain_ms = min_u64(seats->maintain_ms, link_maintain(link, now_ms));
         needs_spare |= link->client != NULL && !link_is_up(link) && !link->is_over_limit &&
@@ -187,9 +250,12 @@ void seats_maintain(struct seats *seats)
     }
     if (needs_spare)
         open_seats(seats, seats_all(seats) & ~seats_where(seats, link_is_over_limit));
-    if (first->status.state == CONNECTION_REJECTED)
-        ask_others_for_cards(seats);
     estimate(seats);
+    judge_outage(seats, now_ms);
+    search(seats,
+           seats->trusts_first &&
+               (has_first_departed || (!link_is_up(first) && link_lost_ms(first) != 0)),
+           now_ms);
 }
 
 uint32_t seats_clients(const struct seats *seats, struct apm2_client **ret_clients)
@@ -340,6 +406,29 @@ void seats_fail(const struct seats *seats, enum apm_err err, const char *text,
     (void)apm2_fail(ret_detail, err, text);
     size_t size = strlen(ret_detail->text);
     seats_describe(seats, ret_detail->text + size, sizeof(ret_detail->text) - size);
+}
+
+/* The hint is never cut. What was observed of many nodes may be, and then ends with "...". */
+void seats_explain_outage(const struct seats *seats, struct apm2_error_detail *ret_detail)
+{
+    const struct membership *unproven = cluster_unproven(seats->cluster);
+    char hint[192];
+
+    if (unproven != NULL)
+        (void)snprintf(hint, sizeof(hint),
+                       ". " MEMBERSHIP_FILE " names other validators, but none of them answers "
+                       "with a proof: check that this host reaches them, as %.60s",
+                       unproven->cards[0].address);
+    else
+        (void)snprintf(hint, sizeof(hint),
+                       ". If they have moved or were replaced, run: apm2 --cluster %s consensus "
+                       "find HOST",
+                       seats->cluster->shown_path);
+    seats_fail(seats, APM_ERR_UNREACHABLE, "too few validators answer", ret_detail);
+    const size_t room = sizeof(ret_detail->text) - sizeof("...") - strlen(hint);
+    const size_t size = min_u64(strlen(ret_detail->text), room);
+    (void)snprintf(ret_detail->text + size, sizeof(ret_detail->text) - size, "%s%s",
+                   ret_detail->text[size] != 0 ? "..." : "", hint);
 }
 
 static bool lacks_descriptors(const struct link *link)

@@ -9,7 +9,7 @@
 #define APM2_SEATS_H
 
 #include "services/libapm2/base/seat_set.h"
-#include "services/libapm2/transport/link.h"
+#include "services/libapm2/transport/search.h"
 
 struct seats {
     struct apm2_cluster *cluster;
@@ -29,6 +29,11 @@ struct seats {
     /* Of the slowest of the f + 1 fastest nodes, so that no liar can lengthen a time-out. */
     uint64_t allowance_ms, distance_ms;
     uint64_t maintain_ms;
+
+    uint64_t n_cards_taken; /* the cluster's, when the links were last compared with the cards */
+    struct search search;
+    uint64_t too_few_ms; /* since when too few validators answer; 0: enough do */
+    bool is_outage;      /* that has lasted for longer than a restart or a move takes */
 };
 
 /* Makes the cluster's node of this index the first. Returns true if the seats are numbered anew. */
@@ -66,6 +71,8 @@ void seats_describe(const struct seats *seats, char *ret_text, size_t capacity);
 /* Fails with this text, followed by what was observed of each node that is in trouble. */
 void seats_fail(const struct seats *seats, enum apm_err err, const char *text,
                 struct apm2_error_detail *ret_detail);
+/* Who does not answer during an outage, and what the user can do. */
+void seats_explain_outage(const struct seats *seats, struct apm2_error_detail *ret_detail);
 /* Why nothing could be sent. */
 void seats_explain_unsent(const struct seats *seats, struct apm2_error_detail *ret_detail);
 

@@ -59,6 +59,12 @@ enum apm_err client_connection_send(struct client_connection *client, struct spa
     return is_up ? APM_OK : APM_ERR_BUSY;
 }
 
+void client_connection_check(struct client_connection *client)
+{
+    (void)net_is_up(&client->dialer);
+    client->shown = client->dialer.status;
+}
+
 bool client_connection_receive(struct client_connection *client, zmq_msg_t *ret_frame)
 {
     return net_receive(client->dialer.socket, ret_frame) != NULL;

@@ -113,6 +113,12 @@ class BaseSession:
         self._handle = self._link.pointer
         library.apm2_session_set_reads(self._handle, self._trust.reads)
 
+    @property
+    def outage(self) -> str | None:
+        """None, unless fewer validators than a quorum have answered for a few seconds. Then it says
+        why, and what to do. The session keeps looking for them. Does not wait."""
+        return self._link.outage()
+
     def _namespace(self, named: str | None) -> str:
         return self.namespace if named is None or named is SESSION_NAMESPACE else named
 

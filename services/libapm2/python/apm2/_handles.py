@@ -12,8 +12,10 @@ import atexit
 import contextlib
 import functools
 import json
+import logging
 import os
 import sys
+import time
 import weakref
 from collections.abc import Callable
 from ctypes import c_void_p
@@ -24,6 +26,9 @@ from ._errors import Closed
 from ._keys import name_source
 from ._library import Detail, library
 from ._values import Settings
+
+_log = logging.getLogger("apm2")
+_OUTAGE_LOOK_S = 1.0
 
 
 def _unpatched(name: str) -> Any:
@@ -122,6 +127,8 @@ class Link:
         # If apm2.lease() has opened the session: it closes when the last of these leaves.
         self.sharers: weakref.WeakSet[Held] | None = None
         self._is_closed = False
+        self._is_outage_logged = False
+        self._outage_look_at = 0.0
         self._is_complete = True
         detail = Detail()
         genesis, key = os.fsencode(settings.genesis), os.fsencode(settings.key)
@@ -149,6 +156,27 @@ class Link:
             if needed and not self._is_closed:
                 return function(*args)
         raise Closed()
+
+    def outage(self) -> str | None:
+        detail = Detail()
+        if self.use(self.pointer, library.apm2_session_is_in_touch, self.pointer, detail):
+            return None
+        return str(detail.text.decode(errors="replace"))
+
+    def log_outage(self) -> None:
+        """Whoever waits calls this. It logs the beginning and the end of an outage once."""
+        if (now := time.monotonic()) < self._outage_look_at:
+            return
+        self._outage_look_at = now + _OUTAGE_LOOK_S
+        try:
+            outage = self.outage()
+        except Closed:
+            return
+        was_logged, self._is_outage_logged = self._is_outage_logged, outage is not None
+        if outage is not None and not was_logged:
+            _log.warning("apm2: still trying, but %s", outage)
+        elif outage is None and was_logged:
+            _log.info("apm2: the validators answer again")
 
     def descriptor(self) -> int | None:
         """A new descriptor that is readable when `dispatch` has work. None: there is none left."""

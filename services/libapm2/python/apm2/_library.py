@@ -244,6 +244,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "apm2_session_close": (None, [_SLOT]),
     "apm2_session_set_ttl": (None, [c_void_p, c_uint64]),
     "apm2_session_set_reads": (None, [c_void_p, c_int]),
+    "apm2_session_is_in_touch": (c_bool, [c_void_p, POINTER(Detail)]),
     "apm2_session_fd": (c_int, [c_void_p]),
     "apm2_session_next": (c_void_p, [c_void_p]),
     "apm2_call_ask": (c_bool, [c_void_p, POINTER(Question), *_RESULTS]),

@@ -72,6 +72,8 @@ def pauses(pending: Call | Closing, limit_s: float, longest_s: float) -> Iterato
     """Yields how long to sleep next, until `pending` is done or the limit is reached."""
     end = time.monotonic() + limit_s
     while not pending.is_done() and (left_s := end - time.monotonic()) > 0:
+        if isinstance(pending, Call):
+            pending.link.log_outage()
         yield min(left_s, longest_s)
 
 

@@ -1,0 +1,36 @@
+/*
+ * search - looks for validators that a panel has lost, because they may have moved, taken new keys
+ * or been replaced. It has three sources:
+ *
+ *   - the nodes that still answer, which it asks more often than usual;
+ *   - a node that answers at a validator's address with other keys, as after a recovery;
+ *   - validators.json, which `apm2 consensus find` or a node on this host has written.
+ *
+ * Its pauses grow with the age of the latest loss, so a validator that stays down costs little.
+ */
+#ifndef APM2_SEARCH_H
+#define APM2_SEARCH_H
+
+#include "services/libapm2/transport/link.h"
+
+/* Zeroed at first. */
+struct search {
+    uint64_t asked_ms;
+    uint32_t n_asked;
+    struct scout scout; /* asks the validators that the file names, in turn */
+    uint32_t n_scouted;
+    uint64_t unproven_epoch, unproven_ms; /* the file's epoch, and when it was noticed */
+};
+
+struct search_field {
+    struct apm2_cluster *cluster;
+    struct link *const *links;
+    uint32_t n_links;
+    bool is_outage; /* too few validators answer, so the pauses stay short */
+};
+
+/* Returns when it needs its next turn, beyond those that the links need. */
+uint64_t search_turn(struct search *search, const struct search_field *field, uint64_t now_ms);
+void search_release(struct search *search, const struct apm2_cluster *cluster);
+
+#endif
