@@ -2,7 +2,7 @@
 # While a validator is away, it gets a new key, and then all others do, one after the other. When it
 # comes back, it knows nobody's key and nobody knows its own, and still it takes its place again. So
 # does a new node, which knows genesis only, once no founder has the keys of genesis. A client on
-# another host keeps its lease all along, and one that slept is told what to type.
+# another host keeps its lease all along, and one that slept finds the new keys itself.
 # shellcheck disable=SC2317 # functions are called by wait_until
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/validators.sh"
@@ -125,12 +125,8 @@ wait "$holder" || fail "the lease was lost: $(<"$WORK/hold")"
     fail "the lease was not released: $(<"$WORK/hold")"
 [[ ! -s $WORK/list ]] || fail "the client does not know the validators: $(<"$WORK/list")"
 
-client asleep lease list >"$WORK/list" 2>&1 && fail "it knows keys that it cannot know"
-[[ $(<"$WORK/list") == *"another key"*"consensus find"* ]] ||
-    fail "nothing says what to type: $(<"$WORK/list")"
-"$APM2_BIN" --cluster "$WORK/asleep/genesis.json" consensus find "$E2E_NET.2" >"$WORK/find" 2>&1 ||
-    fail "find: $(<"$WORK/find")"
-client asleep lease list >"$WORK/list" 2>&1 || fail "with validators.json: $(<"$WORK/list")"
+client asleep lease list >"$WORK/list" 2>&1 || fail "no new keys are found: $(<"$WORK/list")"
+cmp "$WORK"/{asleep,awake}/validators.json || fail "it has not kept what it has learned"
 # Proofs that lead past the validators that a client knows are worth nothing to it.
 jq '.epoch = 2' "$WORK/awake/validators.json" >"$WORK/asleep/validators.json"
 "$APM2_BIN" --cluster "$WORK/asleep/genesis.json" consensus find "$E2E_NET.2" >"$WORK/find" 2>&1

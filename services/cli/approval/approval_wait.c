@@ -11,6 +11,7 @@
 #include "common/pure/event/event.h"
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
+#include "services/cli/cluster/outage_note.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
@@ -37,6 +38,7 @@ struct waiter {
     bool has_used;
     struct apm2_watch *watch;
     char said[256]; /* the last line of progress */
+    struct outage_note outage;
 };
 
 /* ---- progress ---- */
@@ -147,6 +149,10 @@ static void pause_briefly(struct waiter *waiter)
 
     (void)poll(fds, N_ELEMENTS(fds), TICK_MS);
     look_for_end(waiter);
+    if (outage_note_is_due(&waiter->outage, waiter->writer.session)) {
+        end_line(waiter);
+        outage_note_print(&waiter->outage);
+    }
 }
 
 static bool is_over(const struct waiter *waiter)

@@ -7,6 +7,7 @@
 #include "common/platform/os/clock.h"
 #include "services/cli/approval/approval_call.h"
 #include "services/cli/approval/approval_text.h"
+#include "services/cli/cluster/outage_note.h"
 #include "services/cli/cluster/read_session.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_text.h"
@@ -28,6 +29,7 @@ struct watcher {
     json_t *watched; /* the prefixes that have a watch */
     struct apm2_watch *watches[WATCHES_MAX];
     uint32_t n_watches;
+    struct outage_note outage;
 };
 
 static void close_watches(struct watcher *watcher)
@@ -144,6 +146,8 @@ static bool await_news(struct watcher *watcher, uint64_t longest_ms)
     do {
         if (poll(&out, 1, TICK_MS) > 0 || ferror(stdout) != 0)
             return false;
+        if (outage_note_is_due(&watcher->outage, watcher->reading.session))
+            outage_note_print(&watcher->outage);
     } while (!has_news(watcher) && clock_mono_ms() < until_ms);
     return true;
 }

@@ -11,6 +11,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/event/error_code.h"
 #include "common/pure/event/outcome.h"
+#include "services/cli/cluster/outage_note.h"
 #include "services/cli/lease/lease_text.h"
 #include "services/cli/lease/recall.h"
 #include "services/cli/submit/doubts.h"
@@ -22,6 +23,7 @@
 struct attempt {
     struct apm2_session *session; /* NULL: it could not begin, or has failed */
     struct doubts doubts;
+    struct outage_note outage;
     struct apm2_call *take;
     struct apm2_take_state take_state; /* as it was told last */
     struct apm2_held *held;
@@ -89,8 +91,10 @@ static enum apm_err begin(struct kept_lease *lease, uint64_t wait_ms, struct com
 
     plan->outlasts_outage = wait_ms > 0;
     enum apm_err err = submitter_open(plan, &attempt->session, error);
-    if (err == APM_OK)
+    if (err == APM_OK) {
         apm2_session_extend_later(attempt->session);
+        apm2_session_tell_outages(attempt->session);
+    }
     if (err == APM_OK && !apm2_call_take(attempt->session, &options, &attempt->take, &why))
         err = command_fail_detail(error, &why);
     return err;
@@ -291,6 +295,8 @@ bool kept_lease_next(struct kept_lease *lease, struct lease_news *ret_news)
     if (attempt->session == NULL)
         return false;
     apm2_session_clear_news(attempt->session);
+    if (outage_note_is_due(&attempt->outage, attempt->session))
+        outage_note_print(&attempt->outage);
     if (attempt->take != NULL)
         return next_of_take(lease, ret_news);
     return !attempt->is_over && next_of_held(lease, ret_news);

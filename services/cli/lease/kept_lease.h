@@ -2,7 +2,7 @@
  * kept_lease - the lease of `lease hold`: takes it, waits for it, renews it and gives it back.
  *
  * It knows nothing of processes. The work goes on in the background: the caller polls a descriptor
- * and reads the news. Refusals and failed renewals are explained on stderr.
+ * and reads the news. Refusals, outages and failed renewals are explained on stderr.
  */
 #ifndef APM2_CLI_KEPT_LEASE_H
 #define APM2_CLI_KEPT_LEASE_H

@@ -8,6 +8,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "services/cli/cluster/outage_note.h"
 #include "services/cli/cluster/read_session.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/submit/submitter.h"
@@ -51,6 +52,7 @@ struct run {
     struct apm2_session *session;
     struct watch_signers signers;
     struct command_error error;
+    struct outage_note outage;
     struct last_lines *held; /* NULL: lines are printed */
     struct apm2_watch_progress progress;
     char cursor[96];
@@ -187,6 +189,11 @@ static void look(struct run *run, struct apm2_watch *watch)
     uint64_t now_ms = clock_mono_ms();
 
     note_findings(run, &progress);
+    if (progress.has_begun && outage_note_is_due(&run->outage, run->session)) {
+        flush(run);
+        end_progress(run);
+        outage_note_print(&run->outage);
+    }
     if (is_silent != run->is_silent)
         note(run, is_silent ? "too few validators confirm the watch, so changes may be late; "
                               "still trying"

@@ -2,15 +2,19 @@
 
 #include <jansson.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "services/gateway/server/caller_session.h"
 #include "services/gateway/server/timers.h"
 #include "common/platform/os/clock.h"
+#include "common/platform/os/log.h"
 #include "services/libapm2/apm2_command.h"
 
 #define PROBE_TIMEOUT_MS 5000u
 #define PROBE_PAUSE_MS 5000u
 #define PROBE_RETRY_MS 1000u
+/* A longer path would not leave room for the rest of a hint in a health check. */
+#define HINT_PATH_MAX 80u
 #define OUTAGE_MS 12000u
 #define OUTAGE_MIN_MS (OUTAGE_MS - PROBE_PAUSE_MS)
 
@@ -38,6 +42,19 @@ static void note_rules(struct probe *probe, const char *answer)
     json_decref(json);
 }
 
+/* The log has the cause and the next step once for each outage. */
+static void note_contact(struct probe *probe, bool is_answered)
+{
+    struct apm2_error_detail why;
+    const bool is_lost = !is_answered && !apm2_session_is_in_touch(probe->caller->session, &why);
+
+    if (is_lost && !probe->has_lost_validators)
+        LOG_WARN("validators_lost", F_STR("detail", why.text));
+    else if (!is_lost && probe->has_lost_validators)
+        LOG_INFO("validators_found", F_STR("detail", "enough validators answer again"));
+    probe->has_lost_validators = is_lost;
+}
+
 static void on_answer(void *state, struct apm2_call *call)
 {
     struct probe *probe = state;
@@ -49,6 +66,7 @@ static void on_answer(void *state, struct apm2_call *call)
     if (is_answered)
         note_rules(probe, apm2_call_json(call));
     probe->n_denials += is_denied;
+    note_contact(probe, is_answered || is_denied);
     if (is_answered || is_denied)
         conclude(probe, true, "f + 1 validators answer");
     else
@@ -119,4 +137,10 @@ void probe_tend(struct probe *probe)
 void probe_report(const struct probe *probe, struct health *health)
 {
     health_add(health, "cluster", probe->is_ok, "%s", probe->detail);
+    if (probe->has_lost_validators)
+        health_add(
+            health, "validators", false,
+            "if they have moved or were replaced, run: apm2 --cluster %s consensus find HOST",
+            strlen(probe->server->genesis) <= HINT_PATH_MAX ? probe->server->genesis
+                                                            : "genesis.json");
 }

@@ -66,7 +66,7 @@ struct probe {
     uint64_t patient_until_ms; /* after it, the lack of an answer is an outage */
     uint64_t confirmed_ms;     /* when a list or a write of any caller last succeeded; 0: never */
     uint32_t n_denials;
-    bool is_ok, lacks_quorum;
+    bool is_ok, lacks_quorum, has_lost_validators;
     char detail[160];
 };
 

@@ -1,0 +1,51 @@
+"""A program that runs through changes of the validators, for followers.sh.
+
+    follower.py ROLE GENESIS
+
+It prints a line for each step that has succeeded. An error that it does not expect ends it.
+"""
+
+import itertools
+import os
+import sys
+import time
+
+import apm2
+
+
+def watch(session):
+    """Prints each grant below seen/. It begins anew if a recovery has cut what it has read."""
+    while True:
+        try:
+            for item in session.watch(prefix="seen/"):
+                print(item.get("resource") or "listed", flush=True)
+        except apm2.Error as error:
+            if error.name != "HISTORY_CUT":
+                raise
+
+
+def write(session):
+    """Writes an observation twice a second. Only an outage may make a write fail."""
+    for n in itertools.count():
+        try:
+            session.observations.put("follower", "Progress", n, timeout=20)
+            print("written", n, flush=True)
+        except apm2.Error as error:
+            if session.outage is None:
+                raise
+            print(error, file=sys.stderr, flush=True)
+        time.sleep(0.5)
+
+
+def idle(session):
+    """Takes a lease for each line in the file `wake`, and does nothing in between."""
+    for n in itertools.count():
+        session.lease(f"idle/{n}", timeout=15).release()
+        print("taken", n, flush=True)
+        while os.path.getsize("wake") <= n:
+            time.sleep(0.1)
+
+
+if __name__ == "__main__":
+    with apm2.connect(sys.argv[2]) as connected:
+        {"watch": watch, "write": write, "idle": idle}[sys.argv[1]](connected)
