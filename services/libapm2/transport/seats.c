@@ -16,8 +16,8 @@
 /* A shorter round trip is not worth mentioning in an error. */
 #define NOTABLE_MS 50u
 /* Too few validators have to answer for so long, and for the round trips of a new connection. */
-#define OUTAGE_MS 4000u
-#define OUTAGE_ROUND_TRIPS 6u
+#define TOO_FEW_MS 4000u
+#define TOO_FEW_ROUND_TRIPS 6u
 
 static struct link *find_link(const struct seats *seats, const char *node)
 {
@@ -207,7 +207,8 @@ static void judge_outage(struct seats *seats, uint64_t now_ms)
         seats->is_outage = false;
     } else if (seats->too_few_ms == 0) {
         seats->too_few_ms = now_ms;
-    } else if (now_ms >= seats->too_few_ms + OUTAGE_MS + OUTAGE_ROUND_TRIPS * seats->allowance_ms) {
+    } else if (now_ms >=
+               seats->too_few_ms + TOO_FEW_MS + TOO_FEW_ROUND_TRIPS * seats->allowance_ms) {
         seats->is_outage = true;
     }
 }
