@@ -80,6 +80,7 @@ cp -a "$DIR"/n? snapshot
 must apm2 dev restart
 must apm2 lease issue second --holder old --ttl 1h
 submit cut 60 --bundle 1 --window 1
+followers_work cut
 standby_start second
 must apm2 dev down "${NODES[@]}"
 rm -rf "${DIR:?}"/n?
