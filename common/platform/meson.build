@@ -89,7 +89,7 @@ kernel_schemas = files(
   '../../schemas/kernel/RootActsApproved.json',
   '../../schemas/kernel/MemberAssigned.json',
   '../../schemas/kernel/KeyEnrolled.json',
-  '../../schemas/kernel/PartyNamed.json',
+  '../../schemas/kernel/PartyNamed.json', '../../schemas/kernel/ApproversNamed.json',
   '../../schemas/kernel/CapabilityAmended.json',
   '../../schemas/kernel/KeyNamed.json', '../../schemas/kernel/SchemaDefined.json',
   '../../schemas/kernel/ValidatorAdded.json',

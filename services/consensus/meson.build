@@ -47,7 +47,7 @@ authority_sources = files(
   'authority/lookup/member.c', 'authority/lookup/payer.c', 'authority/lookup/share.c',
   'authority/object/object.c', 'authority/object/object_change.c',
   'authority/object/object_lease.c', 'authority/object/object_share.c',
-  'authority/object/object_undo.c', 'authority/object/typed.c',
+  'authority/object/creator.c', 'authority/object/object_undo.c', 'authority/object/typed.c',
   'authority/query/fill.c', 'authority/query/object_query.c', 'authority/query/query.c',
   'authority/query/queue_query.c', 'authority/query/row_walk.c', 'authority/query/step_explain.c',
   'authority/query/type_query.c',
@@ -59,6 +59,7 @@ authority_sources = files(
   'authority/submission/config_change.c', 'authority/submission/permit.c',
   'authority/submission/submission.c',
   'authority/type/seat.c', 'authority/type/type.c', 'authority/type/type_owner.c',
+  'authority/type/type_pool.c', 'authority/type/type_room.c',
 )
 consensus_authority = static_library('consensus_authority', authority_sources,
   c_pch: precompiled,

@@ -5,6 +5,7 @@
 #include "common/platform/os/beat.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/log.h"
+#include "common/pure/governance/rules.h"
 
 /* Between passes that nobody waits for. A query starts a pass of its own. */
 #define PERIOD_MS 2000u
@@ -80,8 +81,13 @@ static void doubt(struct follower *follower, size_t i, const json_t *body)
         follower->is_ahead = true;
         return;
     }
-    LOG_WARN("schema_dropped", F_STR("namespace", row->space), F_STR("prefix", row->prefix),
-             F_U64("version", row->version), F_STR("meaning", "the ledger does not have it"));
+    if (follower->catalogue->rules >= RULES_ENDLESS_VERSIONS &&
+        row->height <= number_of(body, "height"))
+        LOG_INFO("schema_dropped", F_STR("namespace", row->space), F_STR("prefix", row->prefix),
+                 F_U64("version", row->version), F_STR("meaning", "the state does not keep it"));
+    else
+        LOG_WARN("schema_dropped", F_STR("namespace", row->space), F_STR("prefix", row->prefix),
+                 F_U64("version", row->version), F_STR("meaning", "the ledger does not have it"));
     catalogue_remove(follower->catalogue, i);
 }
 

@@ -114,7 +114,11 @@ static bool keeps(void *context, const struct store_row *stored)
         keeper->n_foreign++;
         return true;
     }
-    keeper->n_wrong++;
+    /* The follower has reported the versions that it has removed. */
+    const bool may_be_dropped =
+        keeper->expects_strays || keeper->n_removals != catalogue->n_removals;
+    keeper->n_wrong += !may_be_dropped || !stored->is_well_formed || !stored->row.is_registered ||
+                       catalogue_in_place_of(catalogue, &stored->row) != NULL;
     return false;
 }
 
@@ -134,6 +138,7 @@ static void begin_check(struct keeper *keeper)
         keeper->catalogue->entries[i]->is_stored = false;
     keeper->is_checking = true;
     keeper->wants_check = false;
+    keeper->expects_strays = keeper->n_removals != keeper->catalogue->n_removals;
     keeper->n_removals = keeper->catalogue->n_removals;
     keeper->n_found = keeper->n_foreign = keeper->n_new = keeper->n_wrong = 0;
     store_read(keeper->store);

@@ -22,8 +22,9 @@ struct keeper {
     struct store *store;
     uint64_t n_begun, n_ended; /* rounds: a check or a count, and the writes that follow */
     bool is_busy, is_checking, is_hurried, wants_check;
-    bool has_loaded; /* the first check is over */
-    bool has_loss;   /* rows have vanished since the last check */
+    bool has_loaded;     /* the first check is over */
+    bool expects_strays; /* the check under way follows removals from the catalogue */
+    bool has_loss;       /* rows have vanished since the last check */
     uint64_t next_ms;
     uint64_t n_changes, n_removals; /* the catalogue's, as far as they were dealt with */
 

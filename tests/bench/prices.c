@@ -233,6 +233,13 @@ static void price_SchemaRegistered(struct world *world)
     add_registration(world, crowded_name("t", 2), canonical(newer),
                      version_for(world, crowded_name("t", 2)).digest);
     measure(world, "SchemaRegistered", OUTCOME_SCHEMA_INCOMPATIBLE);
+    const char *other = "{'description':'x','type':'t','steps':{'t.Put':{'to':'none'}}}",
+               *one = "{'type':'t','steps':{'t.Put':{'to':'none'}}}";
+    for (uint32_t i = 0; i < 600; i++)
+        (void)do_register(world, 0, "old/", i % 2 == 0 ? one : other);
+    (void)world_bundle(world, 0);
+    add_registration(world, "old/", canonical(one), version_for(world, "old/").digest);
+    measure(world, "SchemaRegistered, dropping a version", OUTCOME_APPLIED);
 }
 
 static void price_SchemaApproved(struct world *world)
@@ -340,6 +347,10 @@ static void price_KeyNamed(struct world *world)
     for (uint32_t i = 0; i < BUNDLE_EVENTS_MAX; i++)
         ADD(world, KeyNamed, {{1, 2, [30] = (uint8_t)(i / 256), (uint8_t)i}}, text("name"));
     measure(world, "KeyNamed", OUTCOME_APPLIED);
+    (void)world_bundle(world, 0);
+    for (uint32_t i = 0; i < BUNDLE_EVENTS_MAX; i++)
+        ADD(world, KeyNamed, {{1, 3, [30] = (uint8_t)(i / 256), (uint8_t)i}}, text("name"));
+    measure(world, "KeyNamed, in place of another", OUTCOME_APPLIED);
     (void)world_bundle(world, CROWDED);
     for (uint32_t i = 0; i < N; i++)
         ADD(world, KeyNamed, {{1, 1}}, text("name"));

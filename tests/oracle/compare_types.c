@@ -78,9 +78,11 @@ static const char *compare_votes(const struct model *model, const struct authori
     const struct model_request request = model_request(model, object);
     EXPECT_EQUAL(name, span_eq(span_of_text(claim.state), request.state), true);
     EXPECT_EQUAL(name, key_eq(&claim.requester, &object->fact.typed.creator), true);
-    struct key creator = model_creator(model, object), shown = {{0}};
+    const struct key creator = model_creator(model, object);
+    struct creator_view shown = {.key = {{0}}};
     (void)authority_find_creator(authority, model->spaces.at[object->space].name, name, &shown);
-    EXPECT_EQUAL(name, key_eq(&shown, &creator), true);
+    EXPECT_EQUAL(name, key_eq(&shown.key, &creator), true);
+    EXPECT_EQUAL(name, span_eq(joint_name_span(&shown.member), object->member), true);
     EXPECT_EQUAL(name, claim.need, request.approvers.need);
     EXPECT_EQUAL(name, lists(&claim.yes, request.approvers, request.yes), true);
     EXPECT_EQUAL(name, lists(&claim.no, request.approvers, request.no), true);

@@ -1,6 +1,7 @@
 # The model, random events, and the comparison with authority/. tests/whole uses them too.
 oracle = static_library('oracle',
   'model/amendments.c', 'draw/amendments.c',
+  'model/type_room.c',
   'model/attempt.c', 'model/block.c', 'model/capabilities.c', 'model/describe.c',
   'model/voids.c',
   'model/governance.c', 'model/keys.c', 'model/lease_ends.c', 'model/leases.c', 'model/objects.c',

@@ -143,6 +143,9 @@ void script_draw(uint64_t seed, struct script *ret_script)
         move.seed = rng_next(&rng);
         move.n_rounds =
             move.draw == kind->draw && rng_below(&rng, 4 * kind->crowd + 1) == 0 ? kind->crowd : 0;
+        if (move.draw == draw_versions)
+            move.n_rounds =
+                ret_script->flavour.floods_versions ? (uint32_t)(move.seed % kind->crowd) : 0;
         ret_script->moves[i] = move;
     }
 }

@@ -102,9 +102,11 @@
 /* From these rules on T0's acts follow the rotations of the keys that they name
  * (authority/apply/member_grant.h). */
 #define RULES_LASTING_PLANS 6u
-/* From these rules on the creator of an object in a joint namespace can be its member. */
+/* From these rules on a typed object in a joint namespace belongs to a member, and T0 can delete
+ * objects (authority/object/creator.h). */
 #define RULES_MEMBER_OBJECTS 6u
-/* From these rules on the versions of types take room only while they are needed. */
+/* From these rules on old versions of types and the names of former keys give way to new ones
+ * (authority/type/type_room.h, apply/key_name.h). */
 #define RULES_ENDLESS_VERSIONS 6u
 /* From these rules on T0 can void a proposal, and a proposal can be bound to the T0 keys
  * (authority/governance/voids.h). */

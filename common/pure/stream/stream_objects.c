@@ -75,8 +75,24 @@ static void add_writes(const struct stream_segment *segment, const struct stream
     }
 }
 
+/* `entry` is the record that has told it. */
+static uint64_t votes_version_of(const struct stream_segment *segment,
+                                 const struct stream_entry *entry,
+                                 const struct payload_ObjectStepped *told)
+{
+    const struct stream_entry *next = entry + 1;
+    UNCLEARED union event_payload payload;
+
+    return next < segment->entries + segment->n && next->record.bundle == NULL &&
+                   open_payload(next, EVENT_ApproversNamed, &payload)
+               ? payload.ApproversNamed.votes_version
+               : told->votes_version;
+}
+
 /* Without the value, and without the creator of a new object. */
-static struct object_change change_of_typed(const struct payload_ObjectStepped *told,
+static struct object_change change_of_typed(const struct stream_segment *segment,
+                                            const struct stream_entry *entry,
+                                            const struct payload_ObjectStepped *told,
                                             uint64_t revision)
 {
     if (told->state.size == 0)
@@ -94,7 +110,7 @@ static struct object_change change_of_typed(const struct payload_ObjectStepped *
          .lease_id = told->lease_id,
          .typed = {told->type, told->state, told->creator, told->lapses_ms,
                    told->request != 0 ? told->request : revision, told->yes, told->no,
-                   told->votes_version}}};
+                   votes_version_of(segment, entry, told)}}};
 }
 
 /* Only a step is followed by an ObjectStepped, and only if it has changed its object. */
@@ -112,7 +128,7 @@ static void add_step(const struct stream_segment *segment, const struct stream_e
         step_envelope_decode(event.payload, &envelope).verdict != PAYLOAD_OK)
         return;
     struct object_change *change = &changes->list[changes->n++];
-    *change = change_of_typed(&payload.ObjectStepped, revision);
+    *change = change_of_typed(segment, next, &payload.ObjectStepped, revision);
     if (!change->fact.omits_value)
         change->fact.value = step_data(&envelope);
     if (change->fact.n_changes == 1)
@@ -151,7 +167,8 @@ void stream_object_changes(const struct stream_segment *segment, uint64_t positi
     else if (open_payload(entry, EVENT_ObjectsRemoved, &payload))
         add_removed(&payload.ObjectsRemoved, revision, ret_changes);
     else if (open_payload(entry, EVENT_ObjectLapsed, &payload))
-        ret_changes->list[ret_changes->n++] = change_of_typed(&payload.ObjectStepped, revision);
+        ret_changes->list[ret_changes->n++] =
+            change_of_typed(segment, entry, &payload.ObjectStepped, revision);
     else if (open_payload(entry, EVENT_ObjectExpired, &payload))
         ret_changes->list[ret_changes->n++] =
             (struct object_change){OBJECT_HAS_EXPIRED,

@@ -317,6 +317,9 @@ void approval_print(const json_t *approval)
         print_person(i == 0 ? "approvers" : "", json_array_get(approvers, i));
     if (json_object_get(approval, "cancelled_by") != NULL)
         print_person("cancelled", json_object_get(approval, "cancelled_by"));
+    if (json_flag(approval, "approvers_missing"))
+        (void)printf("approvers  (that version of the policy was dropped; `apm2 object history` "
+                     "shows the votes)\n");
     if (json_flag(approval, "reasons_missing"))
         (void)printf(
             "%-10s (reasons may be missing: their records are pruned or did not come in time)\n",

@@ -58,8 +58,13 @@ static enum apm_err read_last_change(struct schema_source *source, struct side s
     listed = schema_source_in_place_of(source, &before);
     if (listed != NULL)
         return read_listed(source, listed, &sides[0], error);
-    (void)command_fail(error, APM_ERR_NOT_FOUND, "%s is the first version of %s", sides[1].label,
-                       before.type);
+    if (before.version > 0)
+        (void)command_fail(error, APM_ERR_NOT_FOUND,
+                           "the version before %s was dropped to make room for newer ones",
+                           sides[1].label);
+    else
+        (void)command_fail(error, APM_ERR_NOT_FOUND, "%s is the first version of %s",
+                           sides[1].label, before.type);
     command_hint(error, "name a second version or a file, or see it with `apm2 schema show %s`",
                  sides[1].label);
     return error->err;

@@ -1,3 +1,4 @@
+#include "common/platform/json/json_field.h"
 #include "services/cli/cluster/key_names.h"
 #include "services/cli/cluster/list_objects.h"
 #include "services/cli/output/output_json.h"
@@ -5,6 +6,25 @@
 
 static const char *const columns[] = {"registered_ms", "namespace", "prefix",        "type",
                                       "version",       "seq",       "registered_by", "digest"};
+
+/* The numbers of a type's versions have no gaps unless some were dropped. */
+static uint64_t count_dropped(const json_t *versions)
+{
+    json_t *last = json_object();
+    uint64_t n = 0;
+
+    for (size_t i = 0; i < json_array_size(versions); i++) {
+        json_t *version = json_array_get(versions, i);
+        char type[ID_BYTES_MAX + EVENT_RESOURCE_MAX + 2];
+        (void)snprintf(type, sizeof(type), "%s %s", json_text(version, "namespace"),
+                       json_text(version, "prefix"));
+        n += minus_u64(json_u64(version, "version"),
+                       json_u64(json_object_get(last, type), "version") + 1);
+        (void)json_object_set(last, type, version);
+    }
+    json_decref(last);
+    return n;
+}
 
 static void print(const struct invocation *invocation, json_t *versions)
 {
@@ -22,6 +42,13 @@ static void print(const struct invocation *invocation, json_t *versions)
                                                  .named = "registered_by",
                                                  .n_columns = N_ELEMENTS(columns)},
                            versions);
+    const unsigned long long n_dropped = count_dropped(versions);
+    (void)fflush(stdout);
+    if (n_dropped > 0 && !say_is_json(invocation))
+        (void)fprintf(stderr,
+                      "apm2: note: %llu older versions were dropped to make room; only the ledger "
+                      "has their registrations\n",
+                      n_dropped);
     json_decref(body);
 }
 

@@ -257,6 +257,9 @@ static void advise(struct schema_change *change, struct command_error *error)
     else if (code == OUTCOME_SCHEMA_FULL && definition_is_retired(change->wanted))
         command_hint(error, "from version 5 of the rules on, `apm2 schema retire` needs no room: "
                             "apm2 governance parameters");
+    else if (code == OUTCOME_SCHEMA_FULL)
+        command_hint(error, "`apm2 schema retire` frees a type's room; before version 6 of the "
+                            "rules, all past versions count: apm2 governance parameters");
     else if (code == OUTCOME_NO_RIGHT)
         command_hint(error, "apm2 capability list%s", flag.text);
     else if (code == OUTCOME_SCHEMA_INVALID && definition_approvers(change->wanted).n_groups > 0)

@@ -106,8 +106,8 @@ static void list(struct job *job)
 static const struct shape list_input = OBJECT_OF(
     NULL, MAY_HAVE("prefix", shape_prefix, "Only types that govern names with this beginning."));
 static const struct shape shape_versions = ARRAY_OF(shape_version, 0, 0);
-static const struct shape list_output =
-    OBJECT_OF("Types", MUST_HAVE("types", shape_versions, "All versions, oldest first."));
+static const struct shape list_output = OBJECT_OF(
+    "Types", MUST_HAVE("types", shape_versions, "All versions that are kept, oldest first."));
 
 const struct operation op_type_list = {
     .id = "listTypes",

@@ -71,6 +71,9 @@ static void take_record(struct approval_ballots *ballots, struct span bytes,
         if (offset + record.position < request->revision)
             take_vote(ballots, &record.actor, event.payload);
     } else if (event_payload_decode(type, event.payload, &payload).verdict == PAYLOAD_OK) {
+        /* A record omits a high number, which the request has. */
+        if (payload.ObjectStepped.votes_version == 0)
+            payload.ObjectStepped.votes_version = request->votes_version;
         if (ballots->unseated != NULL)
             seat_ballot(ballots, &payload.ObjectStepped);
         ballots->unseated = NULL;

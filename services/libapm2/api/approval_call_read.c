@@ -187,7 +187,8 @@ static bool has_history(struct apm2_call *call, const struct policy_version *ver
     return false;
 }
 
-/* Votes under a version that is newer than the list make the call begin again. */
+/* Votes under a version that is newer than the list make the call begin again. An older one that
+ * the list lacks was dropped. */
 static bool has_voters(struct apm2_call *call, const struct approval_view *of_type)
 {
     struct approval *approval = approval_of(call);
@@ -196,7 +197,7 @@ static bool has_voters(struct apm2_call *call, const struct approval_view *of_ty
         const uint64_t number = approval_view_at(approval, *of_type, i).object->votes_version;
         struct policy_version *voted =
             policy_versions_find(&approval->versions, of_type->newest, number);
-        if (number == 0 || (voted != NULL && voted->definition != NULL))
+        if (voted != NULL ? voted->definition != NULL : number < of_type->newest->row.version)
             continue;
         if (voted == NULL) {
             approval->at = 0;

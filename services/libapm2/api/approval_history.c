@@ -40,7 +40,8 @@ static struct past_request take_out(struct approval_history *history, struct spa
 }
 
 /* Several types may have governed a name in turn. A request belongs to the next version that is in
- * force or has retired its type, from the one under which it was last changed. */
+ * force or has retired its type, from the one under which it was last changed. If that one was
+ * dropped with all before it, the oldest that is kept stands in for it. */
 static bool belongs_to(const struct past_request *request, const struct history_search *search)
 {
     const struct policy_version *found = NULL;
@@ -48,7 +49,8 @@ static bool belongs_to(const struct past_request *request, const struct history_
     for (size_t i = 0; i < search->versions->n; i++) {
         const struct policy_version *version = &search->versions->all[i];
         if (policy_version_governs(version, request->object->name) &&
-            (version->row.seq < request->changed_seq || (found != NULL && !found->row.is_retired)))
+            (version->row.seq < request->changed_seq ||
+             (found != NULL ? !found->row.is_retired : version->row.version > 1)))
             found = version;
     }
     return found == search->version;

@@ -128,10 +128,11 @@ static uint64_t counting_yes(const struct approval_view *view)
     const uint32_t state = stored_state(view);
     uint64_t yes = view->object->yes_votes;
 
-    if (view->voted == NULL || state >= DEFINITION_NONE ||
-        (!definition_takes_votes(definition, state) &&
-         definition_reopened(definition, state) == DEFINITION_UNKNOWN))
+    if (state >= DEFINITION_NONE || (!definition_takes_votes(definition, state) &&
+                                     definition_reopened(definition, state) == DEFINITION_UNKNOWN))
         return yes;
+    if (view->voted == NULL)
+        return 0;
     for (uint32_t i = 0; i < DEFINITION_APPROVERS_MAX; i++) {
         const json_t *seat = seat_of(view->voted, i);
         if (json_is_true(json_object_get(seat, "revoked")) ||
@@ -311,6 +312,18 @@ static void add_votes(const struct approval_view *view, json_t *json)
                         list, "waits_for_me", waits_for_reader(view, yes, no)));
 }
 
+/* The version that listed the voters of an ended request may have been dropped. */
+static void add_unlisted_votes(const struct approval_view *view, json_t *json)
+{
+    const struct apm2_object *object = view->object;
+
+    if (view->voted == NULL && object->votes_version != 0 && !is_pending(view))
+        (void)json_object_update_new(json, json_pack("{s:i, s:i, s:[], s:b}", "yes",
+                                                     __builtin_popcountll(object->yes_votes), "no",
+                                                     __builtin_popcountll(object->no_votes),
+                                                     "approvers", "approvers_missing", 1));
+}
+
 static void add_people(const struct approval_view *view, json_t *json)
 {
     const json_t *last = json_object_get(view->ballots, "last");
@@ -377,6 +390,7 @@ json_t *approval_view_json(const struct approval_view *view)
                   (json_int_t)object->revision, "lapses_ms", (json_int_t)object->lapses_ms);
 
     add_votes(view, json);
+    add_unlisted_votes(view, json);
     add_people(view, json);
     if (view->past != NULL) {
         (void)json_object_del(json, "lapses_ms");

@@ -54,7 +54,7 @@ struct approval_view {
     const struct past_request *past; /* NULL: the object exists */
     const struct policy_version *newest;
     const struct approval_policy *policy;
-    const struct policy_version *voted; /* of object->votes_version; NULL: nobody has voted */
+    const struct policy_version *voted; /* of object->votes_version; NULL: none, or dropped */
     const struct key *reader;
     const json_t *names;         /* by key in hex; may be NULL */
     const json_t *ballots;       /* see approval_ballots.h; NULL: they were not read */

@@ -21,6 +21,7 @@ struct flavour flavour_draw(struct rng *rng)
     flavour.quotas = (uint32_t)rng_between(rng, 1, 4);
     flavour.sessions = (uint32_t)rng_between(rng, 2, 6);
     flavour.oddity = (uint32_t)rng_between(rng, 10, 100);
+    flavour.floods_versions = flavour.seed % 6 == 0;
     return flavour;
 }
 

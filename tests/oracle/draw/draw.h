@@ -26,6 +26,7 @@ struct flavour {
     uint32_t narrowness;       /* one in so many grants has few rights, and as many have a prefix */
     uint32_t quotas, sessions; /* likewise for grants with a quota, and leases with a session */
     uint32_t oddity;           /* one in so many choices is a careless one */
+    bool floods_versions;      /* with definitions so large that few of them fill a namespace */
     enum { JOINT_NONE, JOINT_ANYHOW, JOINT_RIVALS } joint; /* see members.c */
 };
 
@@ -46,6 +47,7 @@ struct draw {
     /* Of the last event about a lease, which may be in this block. */
     struct span last_resource;
     struct hash last_lease;
+    struct hash last_version; /* the digest of the one before in a crowd of versions */
 
     struct key seen_key; /* in a request that is not ordered yet; zero: none */
 };
@@ -124,6 +126,7 @@ struct wire_event draw_root_approval(struct draw *draw, struct payload_RootActsA
     X(put, 40, 6, 2, 1, 10, 0)                                                                     \
     X(transaction, 0, 8, 0, 0, 14, 1)                                                              \
     X(definition, 0, 4, 0, 0, 1, 4)                                                                \
+    X(versions, 90, 1, 0, 0, 0, 2)                                                                 \
     X(consent, 0, 3, 0, 0, 0, 6)                                                                   \
     X(seat, 0, 3, 0, 0, 0, 4)                                                                      \
     X(step, 0, 20, 0, 0, 3, 60)                                                                    \

@@ -139,6 +139,12 @@ struct wire_event draw_transaction(struct draw *draw)
     const bool is_small = draw_one_in(draw, 4);
     const uint32_t n_fillers = draw_one_in(draw, 40) ? 127 : 0; /* to reach the limit of writes */
 
+    if (model_is_t0(&draw->signer) && draw_one_in(draw, 2)) {
+        edits.n = 1;
+        edits.list[0] = (struct object_edit){OBJECT_DELETE,
+                                             .name = text_of("%s1", draw_type_prefix(draw).data)};
+        return encode_edits(draw, is_small);
+    }
     edits.n = n_fillers + draw_below(draw, 6);
     for (uint32_t i = 0; i < edits.n; i++)
         edits.list[i] = i < n_fillers

@@ -126,6 +126,60 @@ struct wire_event draw_definition(struct draw *draw)
                        &(union event_payload){.SchemaDefined = asked});
 }
 
+static struct span plain_definition(bool is_retired)
+{
+    json_t *json = json_pack("{s:s, s:o*, s:{s:{s:s}}}", "type", "x", "retired",
+                             is_retired ? json_true() : NULL, "steps", "x.Logged", "to", "none");
+    struct definition *definition = NULL;
+
+    MUST(definition_of_json(json, NULL, &definition, NULL) == APM_OK);
+    json_decref(json);
+    return definition_bytes(definition);
+}
+
+/* The same definition with a description that makes it large, and different in each round. */
+static struct span padded(struct draw *draw, struct span bytes)
+{
+    static char description[DEFINITION_BYTES_MAX];
+    const int size = draw->round % 7 == 3 ? 900 : 44000 + 500 * (int)(draw->round % 3);
+    struct definition *definition = NULL;
+
+    MUST(definition_of_bytes(bytes, &definition, NULL) == APM_OK);
+    json_t *json = definition_json(definition);
+    definition_free(definition);
+    (void)snprintf(description, sizeof(description), "%0*u", size, draw->round);
+    (void)json_object_set_new(json, "description", json_string(description));
+    MUST(definition_of_json(json, NULL, &definition, NULL) == APM_OK);
+    bytes = model_copy(definition_bytes(definition));
+    definition_free(definition);
+    json_decref(json);
+    return bytes;
+}
+
+/* A crowd either replaces one type again and again, or adds a type in each round. All its rounds
+ * draw the same numbers. */
+struct wire_event draw_versions(struct draw *draw)
+{
+    if (draw->round == 0)
+        return draw_definition(draw);
+    const bool adds_types = draw_one_in(draw, 5), retires = draw_one_in(draw, 2);
+    struct span prefix = draw_type_prefix(draw);
+    if (adds_types)
+        prefix = text_of("t/w%u/", (retires ? (draw->round + 1) / 2 : draw->round) % 25);
+    const struct model_version *type = model_type(draw->model, draw->space, prefix);
+    const bool is_first = draw->round == 1 || (adds_types && (!retires || draw->round % 2 == 1));
+    struct payload_SchemaDefined asked = {.resource = prefix, .breaking = 1};
+
+    if (type != NULL && !draw_one_in(draw, 4))
+        draw->signer = model_newest_key(draw->model, &type->registrant);
+    asked.definition =
+        adds_types ? plain_definition(retires && !is_first) : draw_variant(draw, prefix, type);
+    asked.definition = padded(draw, asked.definition);
+    asked.replaces = !is_first ? draw->last_version : draw_digest(draw, type);
+    draw->last_version = definition_digest(asked.definition);
+    return draw_encode(draw, EVENT_SchemaDefined, &(union event_payload){.SchemaDefined = asked});
+}
+
 struct wire_event draw_consent(struct draw *draw)
 {
     struct payload_SchemaApproved asked = {.resource = draw_type_prefix(draw)};
@@ -190,6 +244,18 @@ static void draw_conditions(struct draw *draw, const struct object_fact *now,
         asked->ttl_ms = draw_duration(draw);
 }
 
+/* Often lets another key of the member sign. */
+static void draw_colleague(struct draw *draw, struct span member)
+{
+    const struct model_capability *held;
+
+    PICK(held, draw, capabilities, it->id,
+         it->state == ROW_LIVE &&
+             span_eq(model_member_of(draw->model, INDEX(draw->model->capabilities, it)), member));
+    if (held != NULL && draw_one_in(draw, 2))
+        draw->signer = held->subject;
+}
+
 static struct span draw_envelope(struct draw *draw, const struct model_version *type,
                                  struct step_envelope *asked)
 {
@@ -217,6 +283,8 @@ static struct span draw_envelope(struct draw *draw, const struct model_version *
     draw_sign_as(draw, rule.needs_approval                      ? &approver
                        : rule.is_creator_only && object != NULL ? &creator
                                                                 : NULL);
+    if (rule.is_creator_only && object != NULL && object->member.size > 0)
+        draw_colleague(draw, object->member);
     if (draw_oddity(draw) != rule.needs_approval) {
         asked->vote = votes[draw_below(draw, N_ELEMENTS(votes))];
         asked->request = now.typed.request_revision + (draw_oddity(draw) || object == NULL);

@@ -145,6 +145,11 @@ enum outcome model_assign_member(struct attempt *attempt);
 bool model_member_may_revoke(const struct attempt *attempt, const struct model_capability *child);
 /* The key that gets a capability if the event names this one. */
 struct key model_named_key(const struct attempt *attempt, const struct key *key);
+/* Gives their members to the objects of the namespaces that are due for it. */
+void model_give_objects_to_members(struct model *model);
+/* May the signer take a step with this right that is reserved for the object's creator? */
+bool model_acts_for_creator(const struct attempt *attempt, const struct model_object *object,
+                            struct span right);
 bool model_may_step_on(const struct attempt *attempt, const struct model_object *object);
 void model_note_type_owner(const struct attempt *attempt, struct model_version *version);
 bool model_may_govern(const struct attempt *attempt, const struct model_version *type);
@@ -298,8 +303,17 @@ enum outcome model_transact(struct attempt *attempt);
 struct model_version *model_version_named(const struct model *model,
                                           const struct model_version *type,
                                           const struct hash *digest);
+bool model_is_in_force(const struct model *model, const struct model_version *version);
 enum outcome model_register(struct attempt *attempt);
 enum outcome model_consent(struct attempt *attempt);
+
+/* ---- type_room.c ---- */
+
+/* `type` is the version in force, or NULL. */
+bool model_has_room_for_version(const struct model *model, const struct model_version *type,
+                                const struct model_version *next);
+void model_drop_versions(struct model *model, uint32_t space);
+bool model_has_dropped_versions(const struct model *model, const struct model_version *type);
 
 /* ---- seats.c ---- */
 

@@ -172,6 +172,13 @@ static void compare_outcome(struct attempt *attempt, const struct wire_event *ev
                        revision);
 }
 
+static bool root_may_send(const struct attempt *attempt)
+{
+    if (attempt->type == EVENT_ObjectsTransacted || attempt->type == EVENT_CapabilityAmended)
+        return attempt->model->rules >= 6;
+    return handlers[attempt->type].is_of_root;
+}
+
 /* `outcome` is that of the bundle's own checks. */
 static void execute_event(struct attempt *attempt, const struct wire_event *event,
                           enum outcome outcome)
@@ -180,9 +187,9 @@ static void execute_event(struct attempt *attempt, const struct wire_event *even
     struct model_step step;
 
     if (outcome == OUTCOME_APPLIED && attempt->follows_approval)
-        outcome = !model_is_t0(&attempt->signer)       ? OUTCOME_NOT_APPROVED
-                  : handlers[attempt->type].is_of_root ? OUTCOME_APPLIED
-                                                       : OUTCOME_NO_RIGHT;
+        outcome = !model_is_t0(&attempt->signer) ? OUTCOME_NOT_APPROVED
+                  : root_may_send(attempt)       ? OUTCOME_APPLIED
+                                                 : OUTCOME_NO_RIGHT;
     attempt->follows_approval |= attempt->type == EVENT_RootActsApproved && model->rules >= 5;
     if (outcome == OUTCOME_APPLIED && model_is_rotated(model, &attempt->signer))
         outcome = OUTCOME_KEY_ROTATED_AWAY;
@@ -260,6 +267,9 @@ static void begin_block(struct attempt *attempt)
         model_rewind_waiters(model);
         model_rewind_objects(model);
     }
+    EACH (space, model->spaces)
+        space->awaits_members |= old_rules < 6 && model->rules >= 6;
+    model_give_objects_to_members(model);
 }
 
 void model_execute(struct attempt *attempt)

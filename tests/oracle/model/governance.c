@@ -227,6 +227,7 @@ enum outcome model_approve_acts(struct attempt *attempt)
     REQUIRE(model_check_approval(attempt, BY_T0));
     if (!hash_eq(&acts, &asked->acts))
         return OUTCOME_ACTS_ALTERED;
+    space->awaits_members = model->rules >= 6;
     space->n_root_changes++;
     memset(&attempt->signer, 0xff, sizeof(attempt->signer));
     return OUTCOME_APPLIED;

@@ -152,6 +152,37 @@ bool model_member_may_revoke(const struct attempt *attempt, const struct model_c
     return false;
 }
 
+void model_give_objects_to_members(struct model *model)
+{
+    EACH (object, model->objects) {
+        if (!model->spaces.at[object->space].awaits_members || object->type_prefix.size == 0 ||
+            object->member.size > 0)
+            continue;
+        const struct key creator = model_creator(model, object);
+        object->member = model_member_of_key(model, object->space, &creator);
+    }
+    EACH (space, model->spaces)
+        space->awaits_members = false;
+}
+
+bool model_acts_for_creator(const struct attempt *attempt, const struct model_object *object,
+                            struct span right)
+{
+    const struct model *model = attempt->model;
+    const struct key creator = model_creator(model, object);
+    struct model_need need = {creator, attempt->space, right, object->fact.name};
+
+    if (object->member.size == 0 || !model_is_joint(model, attempt->space))
+        return key_eq(&attempt->signer, &creator);
+    if (works_for(attempt, &creator, object->member) && model_may(model, need))
+        return key_eq(&attempt->signer, &creator);
+    need.key = attempt->signer;
+    EACH (held, model->capabilities)
+        if (held->depth == 1 && span_eq(held->member, object->member) && model_allows(held, need))
+            return works_for(attempt, &attempt->signer, object->member);
+    return false;
+}
+
 bool model_may_step_on(const struct attempt *attempt, const struct model_object *object)
 {
     const struct model_lease *lease = model_lease_by_id(attempt->model, &object->fact.lease_id);

@@ -33,6 +33,7 @@ struct model_space {
     uint64_t n_records, n_root_changes;
     bool has_replaced_root;
     bool has_wall_clock;
+    bool awaits_members; /* the next block gives them to its objects */
 };
 
 struct model_actor {
@@ -104,6 +105,7 @@ struct model_object {
     /* Under rules 5, the present keys of the two actors. Zero once that actor is forgotten. */
     struct key creator_now, requester_now;
     uint64_t entered_ms;
+    struct span member; /* to which it belongs */
 };
 
 /* What an approver's vote rests on. */

@@ -60,7 +60,12 @@ static void record(struct attempt *attempt, enum event_type type, const struct m
     }
     if (fact->typed.request_revision != fact->revision)
         payload.ObjectStepped.request = fact->typed.request_revision;
+    const bool is_apart = attempt->model->rules >= 6 && fact->typed.votes_version > 256;
+    if (is_apart)
+        payload.ObjectStepped.votes_version = 0;
     const uint64_t seq = attempt_derive(attempt, object->space, type, &payload);
+    if (is_apart)
+        DERIVE(attempt, object->space, ApproversNamed, fact->typed.votes_version);
     shown.fact.omits_value = keeps_value;
     model_note_object(attempt->model, OBJECT_IS_PUT, &shown,
                       type == EVENT_ObjectLapsed ? seq : attempt->seq);
@@ -151,9 +156,9 @@ enum outcome model_prepare_step(struct attempt *attempt, const struct wire_event
     if (step.type == NULL)
         return OUTCOME_UNKNOWN_TYPE;
     const struct model_version *named = model_version_named(model, step.type, &event->schema);
-    if (named == NULL)
+    if (named == NULL && !model_has_dropped_versions(model, step.type))
         return OUTCOME_UNKNOWN_SCHEMA;
-    if (named->number < step.type->compatible_since)
+    if (named == NULL || named->number < step.type->compatible_since)
         named = step.type;
     REQUIRE(check_payload(named->definition, event->type, &step.asked));
     step.rule = definition_step(step.type->definition,
@@ -190,8 +195,7 @@ static enum outcome check_start(const struct attempt *attempt, const struct mode
         return OUTCOME_STEP_WRONG_STATE;
     if (object == NULL)
         return check_creation(attempt, step);
-    const struct key creator = model_creator(attempt->model, object);
-    if (step->rule.is_creator_only && !key_eq(&attempt->signer, &creator))
+    if (step->rule.is_creator_only && !model_acts_for_creator(attempt, object, step->rule.right))
         return OUTCOME_STEP_NOT_CREATOR;
     return model_may_step_on(attempt, object) ? OUTCOME_APPLIED : OUTCOME_LEASE_NOT_HOLDER;
 }
@@ -258,6 +262,8 @@ static enum outcome move(struct attempt *attempt, const struct model_step *step,
         next.fact.typed.type = definition_name(step->type->definition);
         next.fact.typed.creator = attempt->signer;
         next.creator_now = followed;
+        if (model->rules >= 6)
+            next.member = model_member_of_key(model, attempt->space, &attempt->signer);
     }
     if (!stays) {
         REQUIRE(model_bind_object(attempt, step->asked.lease, &step->asked.lease_id, &next.fact));

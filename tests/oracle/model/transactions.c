@@ -56,11 +56,12 @@ static enum outcome check_names(const struct attempt *attempt, const struct obje
 
     for (edit = edits->list; edit < end; edit++)
         if (model_charge(attempt->model, signer_needs(attempt, "object/write", edit->name),
-                         covers_range, edit) == MODEL_NONE)
+                         covers_range, edit) == MODEL_NONE ||
+            (edit->action == OBJECT_PUT && model_is_t0(&attempt->signer)))
             return OUTCOME_NO_RIGHT;
     for (edit = edits->list; edit < end; edit++) {
         const struct model_version *type = model_type(attempt->model, attempt->space, edit->name);
-        if (type != NULL &&
+        if (type != NULL && !model_is_t0(&attempt->signer) &&
             (edit->action == OBJECT_PUT ||
              (edit->action == OBJECT_DELETE && !definition_is_retired(type->definition))))
             return OUTCOME_OBJECT_TYPED;

@@ -20,7 +20,7 @@ struct model_version *model_version_named(const struct model *model,
 {
     for (uint32_t number = type->number; number > 0; number--) {
         struct model_version *version = model_version(model, type->space, type->prefix, number);
-        if (hash_eq(&version->digest, digest))
+        if (version != NULL && hash_eq(&version->digest, digest))
             return version;
     }
     return NULL;
@@ -34,7 +34,7 @@ static bool has_objects(const struct model *model, const struct model_version *t
     return false;
 }
 
-static bool is_in_force(const struct model *model, const struct model_version *version)
+bool model_is_in_force(const struct model *model, const struct model_version *version)
 {
     return version == model_version(model, version->space, version->prefix, 0) &&
            (!definition_is_retired(version->definition) || has_objects(model, version));
@@ -44,7 +44,7 @@ struct model_version *model_type(const struct model *model, uint32_t space, stru
 {
     EACH (version, model->versions)
         if (version->space == space && span_begins(name, version->prefix) &&
-            is_in_force(model, version))
+            model_is_in_force(model, version))
             return version;
     return NULL;
 }
@@ -130,14 +130,10 @@ static enum outcome add_version(struct attempt *attempt, const struct model_vers
     const struct model_version *last = model_version(model, next.space, next.prefix, 0);
     const struct definition_approvers approvers = definition_approvers(next.definition);
     const bool continues = type != NULL && !is_breaking;
-    const bool needs_no_room =
-        model->rules >= 5 && type != NULL && !definition_is_retired(type->definition) &&
-        definition_is_retired(next.definition) &&
-        definition_weight(next.definition) <= definition_weight(type->definition) + 64;
 
-    if (attempt->told == OUTCOME_SCHEMA_FULL && !needs_no_room &&
-        model->versions.n >= 100) /* this room is an input */
-        return attempt->told;
+    model_note_type_owner(attempt, &next);
+    if (!model_has_room_for_version(model, type, &next))
+        return OUTCOME_SCHEMA_FULL;
     next.definition =
         (const void *)model_copy(span_of(next.definition, definition_size(next.definition))).data;
     next.number = last != NULL ? last->number + 1 : 1;
@@ -147,8 +143,8 @@ static enum outcome add_version(struct attempt *attempt, const struct model_vers
                            : next.number;
     for (uint32_t i = 0; i < approvers.n_keys; i++)
         give_seat(attempt, type, &next, i);
-    model_note_type_owner(attempt, &next);
     *APPEND(model->versions) = next;
+    model_drop_versions(model, next.space);
     return OUTCOME_APPLIED;
 }
 
@@ -211,7 +207,7 @@ enum outcome model_register(struct attempt *attempt)
     EACH (other, model->versions)
         if (other->space == next.space &&
             span_begins(other->prefix, next.prefix) != span_begins(next.prefix, other->prefix) &&
-            is_in_force(model, other))
+            model_is_in_force(model, other))
             return OUTCOME_SCHEMA_OVERLAPS;
     if (type != NULL)
         return replace_version(attempt, type, &asked, &next);

@@ -35,7 +35,7 @@ uint32_t model_pending_state(const struct definition *definition, uint32_t state
                                                                  : MODEL_NONE;
 }
 
-/* The version that lists the voters. Without votes, that is the newest. */
+/* The version that lists the voters. Without votes, that is the newest. NULL: it was dropped. */
 static const struct model_version *voters_of(const struct model *model,
                                              const struct model_object *object)
 {
@@ -53,6 +53,8 @@ uint64_t model_remaining_yeses(const struct model *model, const struct model_obj
     if (yes == 0 || (!model_is_pending(definition, state) &&
                      model_pending_state(definition, state) == MODEL_NONE))
         return yes;
+    if (voters == NULL)
+        return 0;
     for (uint32_t i = 0; i < definition_approvers(voters->definition).n_keys; i++)
         if (!model_has_vote(model, voters, i) ||
             model_seat(model, voters, i)->since > object->fact.revision)
@@ -62,7 +64,8 @@ uint64_t model_remaining_yeses(const struct model *model, const struct model_obj
 
 struct model_tally model_tally(const struct model *model, const struct model_object *object)
 {
-    if (object->fact.typed.votes_version < model_type_of(model, object)->votes_since)
+    if (object->fact.typed.votes_version < model_type_of(model, object)->votes_since ||
+        voters_of(model, object) == NULL)
         return (struct model_tally){0, 0, NULL};
     return (struct model_tally){model_remaining_yeses(model, object), object->fact.typed.no, NULL};
 }
@@ -79,6 +82,8 @@ struct model_request model_request(const struct model *model, const struct model
     if (model_is_pending(definition, state))
         return (struct model_request){definition_state(definition, state).name,
                                       definition_approvers(definition), tally.yes, tally.no};
+    if (voters_of(model, object) == NULL)
+        return (struct model_request){stored->state, definition_approvers(definition), 0, 0};
     return (struct model_request){stored->state,
                                   definition_approvers(voters_of(model, object)->definition),
                                   stored->yes, stored->no};
@@ -169,7 +174,8 @@ static enum outcome check_vote(const struct attempt *attempt, const struct model
     if (pending == MODEL_NONE || !(step->rule.from >> pending & 1) || model->rules < 4 ||
         vote == STEP_VOTE_YES)
         return OUTCOME_VOTE_TOO_LATE;
-    if (is_owner || (object->fact.typed.yes & model_own_votes(attempt, voters_of(model, object))))
+    if (is_owner || (voters_of(model, object) != NULL &&
+                     (object->fact.typed.yes & model_own_votes(attempt, voters_of(model, object)))))
         return OUTCOME_APPLIED;
     return vote == STEP_VOTE_NO ? OUTCOME_VOTE_TOO_LATE : OUTCOME_VOTE_NO_YES;
 }

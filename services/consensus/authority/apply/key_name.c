@@ -79,16 +79,78 @@ static uint64_t find_branch(const struct act *act, const struct named_key *prese
     return branch;
 }
 
-static bool has_room(const struct key_names *names, uint64_t branch)
+/* Is the key that has the name now an actor? This only updates the name's hint. */
+static bool is_in_use(const struct authority *authority, struct named_key *named)
 {
-    uint32_t n_own = 0;
+    const bool is_found = named->actor < authority->actor_table.n_touched &&
+                          table_is_used(&authority->actor_table, named->actor) &&
+                          key_eq(&authority->actors[named->actor].key, &named->current);
 
-    for (uint32_t i = 0; i < names->n && branch != TYPE_OF_OWNER; i++)
-        n_own += names->all[i].branch == branch;
-    return n_own + (branch != TYPE_OF_OWNER) < KEY_NAMES_MAX - names->n;
+    if (!is_found)
+        named->actor = actor_find(authority, &named->current);
+    return named->actor != SLOT_NONE;
 }
 
-static enum outcome judge(const struct act *act, uint32_t *ret_place, uint64_t *ret_branch)
+uint32_t key_names_highest_load(const struct authority *authority, uint32_t space)
+{
+    struct key_names *names = &authority->types->names[space];
+    const bool counts_all = authority_next_rules(authority) < RULES_ENDLESS_VERSIONS;
+    UNCLEARED struct {
+        uint64_t branch;
+        uint32_t n;
+    } tenants[KEY_NAMES_MAX];
+    uint32_t n = 0, n_tenants = 0, n_most = 0;
+
+    for (struct named_key *named = names->all; named < names->all + names->n; named++) {
+        uint32_t at = 0;
+        if (!counts_all && !is_in_use(authority, named))
+            continue;
+        while (at < n_tenants && tenants[at].branch != named->branch)
+            at++;
+        if (at == n_tenants) {
+            tenants[n_tenants].branch = named->branch;
+            tenants[n_tenants++].n = 0;
+        }
+        n++;
+        if (named->branch != TYPE_OF_OWNER && ++tenants[at].n > n_most)
+            n_most = tenants[at].n;
+    }
+    return n + n_most;
+}
+
+/* Where a name goes, and which names are forgotten to make room for it. */
+struct naming {
+    uint32_t place;
+    uint64_t branch;
+    uint32_t n_forgotten;
+    bool is_forgotten[KEY_NAMES_MAX];
+};
+
+/* A root's child has to leave as many names free as it uses, so its own count twice. They are also
+ * the first to give way. */
+static bool find_room(const struct act *act, struct naming *naming)
+{
+    struct key_names *names = &act->authority->types->names[act->space];
+    const uint32_t own_factor = naming->branch != TYPE_OF_OWNER ? 2 : 1;
+    uint32_t load = own_factor;
+
+    for (uint32_t i = 0; i < names->n; i++)
+        load += names->all[i].branch == naming->branch ? own_factor : 1;
+    if (authority_next_rules(act->authority) < RULES_ENDLESS_VERSIONS)
+        return load <= KEY_NAMES_MAX;
+    for (uint32_t k = 0; k < 2 * names->n && load > KEY_NAMES_MAX; k++) {
+        const uint32_t i = k % names->n;
+        const bool is_own = names->all[i].branch == naming->branch;
+        if (is_own != (k < names->n) || is_in_use(act->authority, &names->all[i]))
+            continue;
+        naming->is_forgotten[i] = true;
+        naming->n_forgotten++;
+        load -= is_own ? own_factor : 1;
+    }
+    return load <= KEY_NAMES_MAX;
+}
+
+static enum outcome judge(const struct act *act, struct naming *ret_naming)
 {
     const struct key_names *names = &act->authority->types->names[act->space];
     const struct payload_KeyNamed *asked = &act->payload->KeyNamed;
@@ -99,19 +161,17 @@ static enum outcome judge(const struct act *act, uint32_t *ret_place, uint64_t *
         return OUTCOME_BAD_PAYLOAD;
     if (branch == 0)
         return OUTCOME_NAME_NOT_ALLOWED;
-    if (place == names->n && asked->name.size > 0 && !has_room(names, branch))
-        return OUTCOME_NAMES_FULL;
-    *ret_place = place;
-    *ret_branch = branch;
-    return OUTCOME_APPLIED;
+    *ret_naming = (struct naming){.place = place, .branch = branch};
+    return place < names->n || asked->name.size == 0 || find_room(act, ret_naming)
+               ? OUTCOME_APPLIED
+               : OUTCOME_NAMES_FULL;
 }
 
 enum outcome key_name_judge(const struct act *act)
 {
-    uint32_t place;
-    uint64_t branch;
+    UNCLEARED struct naming naming;
 
-    return judge(act, &place, &branch);
+    return judge(act, &naming);
 }
 
 static void put(const struct act *act, const struct named_key *named)
@@ -127,6 +187,33 @@ static void put(const struct act *act, const struct named_key *named)
     authority_put(act->authority, &key, &writer);
 }
 
+/* The others keep their order, so that the oldest are forgotten first. */
+static void forget(const struct act *act, const bool is_forgotten[KEY_NAMES_MAX])
+{
+    struct key_names *names = &act->authority->types->names[act->space];
+    uint32_t n = 0;
+
+    for (uint32_t i = 0; i < names->n; i++) {
+        if (is_forgotten[i])
+            put(act, &(struct named_key){.key = names->all[i].key});
+        else
+            names->all[n++] = names->all[i];
+    }
+    names->n = n;
+}
+
+static void remove_name(const struct act *act, uint32_t place)
+{
+    struct key_names *names = &act->authority->types->names[act->space];
+    struct named_key *gone = &names->all[place];
+
+    names->n--;
+    if (act->authority->rules >= RULES_ENDLESS_VERSIONS)
+        memmove(gone, gone + 1, (names->n - place) * sizeof(*gone));
+    else
+        *gone = names->all[names->n];
+}
+
 enum outcome key_name(const struct act *act)
 {
     struct key_names *names = &act->authority->types->names[act->space];
@@ -135,11 +222,15 @@ enum outcome key_name(const struct act *act)
                               .current = asked->subject,
                               .named_by = act->authority->actors[act->actor].key,
                               .size = (uint32_t)asked->name.size};
-    uint32_t place = 0;
-    const enum outcome outcome = judge(act, &place, &named.branch);
+    UNCLEARED struct naming naming;
+    const enum outcome outcome = judge(act, &naming);
 
     if (outcome != OUTCOME_APPLIED)
         return outcome;
+    if (naming.n_forgotten > 0)
+        forget(act, naming.is_forgotten);
+    const uint32_t place = naming.place - naming.n_forgotten;
+    named.branch = naming.branch;
     if (place < names->n)
         named.current = names->all[place].current;
     else if (act->authority->rules >= RULES_LASTING_SEATS)
@@ -149,7 +240,7 @@ enum outcome key_name(const struct act *act)
         names->all[place] = named;
         names->n += place == names->n;
     } else if (place < names->n) {
-        names->all[place] = names->all[--names->n];
+        remove_name(act, place);
     }
     put(act, &named);
     return OUTCOME_APPLIED;

@@ -3,6 +3,7 @@
 #include "common/pure/base/must.h"
 #include "common/pure/governance/rules.h"
 #include "services/consensus/authority/apply/leased_object.h"
+#include "services/consensus/authority/lookup/member.h"
 #include "services/consensus/authority/object/object_change.h"
 #include "services/consensus/authority/apply/object_range.h"
 #include "services/consensus/authority/type/type.h"
@@ -47,6 +48,8 @@ static bool has_rights(const struct act *act, struct writing *writing, bool chec
                                      .type = EVENT_ObjectsChanged,
                                      .resource = is_range ? prefix_of_range(edit) : edit->name,
                                      .time_ms = act->time_ms};
+        if (edit->action == OBJECT_PUT && act_is_of_t0(act))
+            return false; /* it frees what members have left behind, and no more */
         if (edit->action != OBJECT_SKIP && !capability_allows(act->authority, &writing->needs[i]))
             return false;
     }
@@ -61,13 +64,13 @@ bool object_write_is_allowed(const struct act *act)
     return has_rights(act, &writing, true);
 }
 
-/* A retired type may have no step that deletes its objects. */
+/* A retired type may have no step that deletes its objects, and an expelled member no key. */
 static bool writes_typed(const struct act *act, const struct object_edits *edits)
 {
     for (const struct object_edit *edit = edits->list; edit < edits->list + edits->n; edit++) {
         const struct type *type =
             object_edit_writes(edit) ? type_find(act->authority, act->space, edit->name) : NULL;
-        if (type != NULL &&
+        if (type != NULL && !act_is_of_t0(act) &&
             (edit->action != OBJECT_DELETE || !definition_is_retired(type->newest->definition)))
             return true;
     }

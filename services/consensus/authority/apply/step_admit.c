@@ -56,9 +56,10 @@ struct step_verdict step_find(const struct authority *authority, uint32_t space,
         return for_now(OUTCOME_UNKNOWN_TYPE,
                        "no type is registered for this object; see `apm2 schema list`");
     const struct type_version *named = type_find_version(type, &event->schema);
-    if (named == NULL)
+    const bool has_dropped_versions = type->n_versions < type->newest->number;
+    if (named == NULL && !has_dropped_versions)
         return for_now(OUTCOME_UNKNOWN_SCHEMA, "the object's type has no such version");
-    const bool is_outdated = named->number < type->newest->compatible_since;
+    const bool is_outdated = named == NULL || named->number < type->newest->compatible_since;
     if (is_outdated)
         named = type->newest;
     uint32_t number = definition_find_step(named->definition, event->type);

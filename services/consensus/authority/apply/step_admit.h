@@ -1,10 +1,9 @@
 /*
  * step_admit - the checks of a step that submission and execution have in common.
  *
- * Pure; private to the authority. The version that a step names judges its payload. Versions are
- * never removed, so a node that has this version gives the verdict that execution will give,
- * however far behind it is. After an incompatible version, the newest one judges instead, so a
- * program keeps working for as long as its payloads still fit.
+ * Pure; private to the authority. The version that a step names judges its payload. After an
+ * incompatible version, or once the named one may have been dropped, the newest one judges instead,
+ * so a program keeps working for as long as its payloads still fit.
  */
 #ifndef APM2_AUTHORITY_STEP_ADMIT_H
 #define APM2_AUTHORITY_STEP_ADMIT_H

@@ -11,14 +11,8 @@
 
 static void record(struct authority *authority, struct derived *derived, uint32_t slot)
 {
-    UNCLEARED union event_payload payload;
-
     typed_commit(authority, slot);
-    /* ObjectLapsed has the same fields. */
-    payload.ObjectStepped = typed_payload(authority, slot);
-    payload.ObjectStepped.keeps_value = 1;
-    authority_derive(authority, derived, authority->objects.all[slot].space, EVENT_ObjectLapsed,
-                     &payload);
+    typed_derive(authority, derived, slot, EVENT_ObjectLapsed, true);
 }
 
 /* Returns the object's new revision. */

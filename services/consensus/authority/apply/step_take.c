@@ -6,6 +6,7 @@
 #include "services/consensus/authority/lookup/lease_rights.h"
 #include "services/consensus/authority/apply/leased_object.h"
 #include "services/consensus/authority/lookup/member.h"
+#include "services/consensus/authority/object/creator.h"
 #include "services/consensus/authority/object/object_change.h"
 #include "services/consensus/authority/type/seat.h"
 #include "services/consensus/authority/apply/step_lapse.h"
@@ -93,6 +94,15 @@ static bool takes_foreign_id(const struct taking *taking)
     return !approval_name_is_bound(name, &digest);
 }
 
+static bool acts_for_creator(const struct taking *taking)
+{
+    const struct act *act = taking->act;
+    UNCLEARED struct rights_filter filter;
+
+    return creator_is_represented(act, typed_at(act->authority, taking->plan->slot),
+                                  need_of(act, taking->envelope, taking->rule.right, &filter));
+}
+
 static enum outcome check_start(struct taking *taking)
 {
     const struct act *act = taking->act;
@@ -106,9 +116,7 @@ static enum outcome check_start(struct taking *taking)
         return OUTCOME_TYPE_RETIRED;
     if (slot == SLOT_NONE && takes_foreign_id(taking))
         return OUTCOME_STEP_NOT_CREATOR;
-    if (taking->rule.is_creator_only && slot != SLOT_NONE &&
-        !actor_answers_to(act->authority, act->actor,
-                          typed_current_creator(act->authority, typed_at(act->authority, slot))))
+    if (taking->rule.is_creator_only && slot != SLOT_NONE && !acts_for_creator(taking))
         return OUTCOME_STEP_NOT_CREATOR;
     if (slot != SLOT_NONE && is_leased_to_other_member(act, slot))
         return OUTCOME_LEASE_NOT_HOLDER;
@@ -214,12 +222,13 @@ static void change_entry(const struct taking *taking)
     struct typed *typed = typed_at(authority, taking->plan->slot);
 
     if (taking->from == DEFINITION_NONE) {
-        *typed =
-            (struct typed){.version = taking->version, .creator = *signer, .creator_actor = actor};
-        taking->version->type->n_objects++;
+        *typed = (struct typed){
+            .type = taking->version->type, .creator = *signer, .creator_actor = actor};
+        typed->type->n_objects++;
+        creator_note_member(taking->act, typed);
     }
     if (taking->rule.needs_approval) {
-        typed->voted_by = taking->version;
+        typed_set_voters(typed, typed->type->newest);
         typed->yes = taking->tally.yes;
         typed->no = taking->tally.no;
         if (taking->envelope->vote == STEP_VOTE_YES)
@@ -248,14 +257,14 @@ static void derive_change(const struct taking *taking)
     const struct act *act = taking->act;
     UNCLEARED union event_payload payload;
 
-    if (taking->to == DEFINITION_NONE) {
-        payload.ObjectStepped =
-            (struct payload_ObjectStepped){.resource = taking->envelope->resource,
-                                           .type = definition_name(taking->version->definition)};
-    } else {
-        payload.ObjectStepped = typed_payload(act->authority, taking->plan->slot);
-        payload.ObjectStepped.keeps_value = !taking->rule.stores_payload;
+    if (taking->to != DEFINITION_NONE) {
+        typed_derive(act->authority, act->derived, taking->plan->slot, EVENT_ObjectStepped,
+                     !taking->rule.stores_payload);
+        return;
     }
+    payload.ObjectStepped =
+        (struct payload_ObjectStepped){.resource = taking->envelope->resource,
+                                       .type = definition_name(taking->version->definition)};
     authority_derive(act->authority, act->derived, act->space, EVENT_ObjectStepped, &payload);
 }
 

@@ -41,8 +41,10 @@ uint16_t vote_counting(const struct authority *authority, uint32_t slot)
     if (!definition_takes_votes(typed_definition(typed), state) &&
         definition_reopened(typed_definition(typed), state) == DEFINITION_UNKNOWN)
         return typed->yes;
-    return (uint16_t)seats_held(authority, typed->voted_by, typed->yes,
-                                authority->objects.all[slot].revision);
+    const struct type_version *voters = typed_voters(typed);
+    return voters != NULL ? (uint16_t)seats_held(authority, voters, typed->yes,
+                                                 authority->objects.all[slot].revision)
+                          : 0;
 }
 
 void vote_reopen(const struct authority *authority, struct typed *typed)
@@ -58,8 +60,8 @@ void vote_reopen(const struct authority *authority, struct typed *typed)
 struct tally vote_tally(const struct authority *authority, uint32_t slot)
 {
     const struct typed *typed = typed_at(authority, slot);
-    bool counts = typed->voted_by != NULL &&
-                  typed->voted_by->number >= typed->version->type->newest->policy_since;
+    bool counts =
+        typed_voters(typed) != NULL && typed->votes_version >= typed->type->newest->policy_since;
 
     return counts ? (struct tally){vote_counting(authority, slot), typed->no, VOTE_OPEN}
                   : (struct tally){0, 0, VOTE_OPEN};
@@ -69,17 +71,17 @@ struct tally vote_tally(const struct authority *authority, uint32_t slot)
 void vote_begin_request(struct typed *typed, uint64_t revision)
 {
     typed->request_revision = revision;
-    if (typed->voted_by == NULL ||
+    if (typed->votes_version == 0 ||
         !definition_takes_votes(typed_definition(typed), typed_state(typed)))
         return;
-    typed->voted_by = NULL;
+    typed_set_voters(typed, NULL);
     typed->yes = typed->no = 0;
 }
 
 /* The seats that cannot vote on the request, because it is their own. */
 static uint32_t requesting_seats(const struct authority *authority, const struct typed *typed)
 {
-    const struct type_version *version = typed->version->type->newest;
+    const struct type_version *version = typed->type->newest;
     const struct key *listed = definition_approvers(version->definition).keys;
     uint32_t bits = 0;
 
@@ -105,7 +107,7 @@ static bool is_own_request(const struct act *act, const struct typed *typed, str
 static uint32_t seats_in_reach(const struct authority *authority, const struct typed *typed,
                                const struct tally *tally)
 {
-    const struct type_version *version = typed->version->type->newest;
+    const struct type_version *version = typed->type->newest;
     const uint32_t barred = tally->no | requesting_seats(authority, typed);
     uint32_t held = seats_held(authority, version, SEATS_ALL, SEATS_NOW), in_reach = 0;
 
@@ -137,7 +139,9 @@ static enum vote_result result_of(const struct authority *authority, const struc
 /* Of an approved request, which keeps its votes when the approvers change. */
 static bool rests_on_signer(const struct act *act, const struct typed *typed)
 {
-    return typed->voted_by != NULL && (voter_of(act, typed->voted_by).own & typed->yes) != 0;
+    const struct type_version *voters = typed_voters(typed);
+
+    return voters != NULL && (voter_of(act, voters).own & typed->yes) != 0;
 }
 
 static enum outcome judge_on_approved(const struct act *act, const struct typed *typed,

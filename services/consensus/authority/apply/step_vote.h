@@ -6,7 +6,8 @@
  * replaced counts against its successor, which can neither vote on its request nor repeat its vote.
  *
  * Votes belong to one request: the object as it was when it entered its state or got its value.
- * They no longer count once a new version has changed the approvers or k.
+ * They no longer count once a new version has changed the approvers or k, or their own version has
+ * been dropped (type_room.h).
  *
  * Under rules 4 a yes counts only while its voter keeps its seat (seat.h), and can be taken back.
  * An approved request that falls below k before its use is pending again. A no is final.

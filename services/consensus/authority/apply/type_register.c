@@ -12,6 +12,7 @@
 #include "services/consensus/authority/apply/step_vote.h"
 #include "services/consensus/authority/type/type.h"
 #include "services/consensus/authority/type/type_owner.h"
+#include "services/consensus/authority/type/type_room.h"
 #include "services/consensus/authority/state/validator_set.h"
 
 #define TYPE_TAG "apm2/type/1"
@@ -212,36 +213,6 @@ static struct type_origin origin_of(const struct act *act, struct span prefix)
     };
 }
 
-/* Does `next` take none of the namespace's room? `older` is the version before it, or NULL. */
-static bool is_free(const struct authority *authority, const struct type_version *older,
-                    const struct definition *next)
-{
-    return authority_next_rules(authority) >= RULES_FREE_RETIREMENT && older != NULL &&
-           definition_is_retired(next) && !definition_is_retired(older->definition) &&
-           definition_weight(next) <= definition_weight(older->definition) + TYPE_RETIREMENT_BYTES;
-}
-
-/* A delegate has to leave as much room free as it uses, so its own versions count twice. */
-static bool has_room(const struct authority *authority, const struct type_plan *plan)
-{
-    const struct type_shelf *shelf = &authority->types->shelves[plan->space];
-    const struct type *type = find_exactly(authority, plan->space, plan->prefix);
-    const size_t own_factor = plan->origin.branch == TYPE_OF_OWNER ? 1 : 2;
-    size_t n_versions = own_factor, n_bytes = own_factor * definition_weight(plan->definition);
-
-    if (type != NULL && is_free(authority, type->newest, plan->definition))
-        return true;
-    for (uint32_t i = 0; i < shelf->n_versions; i++) {
-        const struct type_version *version = shelf->versions[i];
-        const size_t factor = version->origin.branch == plan->origin.branch ? own_factor : 1;
-        if (is_free(authority, version->older, version->definition))
-            continue;
-        n_versions += factor;
-        n_bytes += factor * definition_weight(version->definition);
-    }
-    return n_versions <= TYPE_VERSIONS_MAX && n_bytes <= TYPE_BYTES_MAX;
-}
-
 /* May the version follow what the prefix has now? `type` may be NULL. */
 static enum outcome judge_turn(const struct act *act, const struct type *type,
                                const struct payload_SchemaDefined *asked,
@@ -277,18 +248,21 @@ static enum outcome propose(const struct act *act, struct type *type, const stru
     return OUTCOME_APPLIED;
 }
 
-static enum outcome add_version(const struct act *act, struct type_plan *plan)
+/* `type` may be NULL. */
+static enum outcome add_version(const struct act *act, const struct type *type,
+                                struct type_plan *plan)
 {
     struct authority *authority = act->authority;
 
     plan->origin = origin_of(act, plan->prefix);
-    if (!has_room(authority, plan))
+    if (!type_room_allows(authority, plan, type != NULL ? type->newest : NULL))
         return OUTCOME_SCHEMA_FULL;
     struct type_version *version = type_add(authority, plan);
     MUST(version != NULL);
     seats_assign(act, version);
     put_version(authority, version);
     type_release(authority, version->type);
+    type_room_restore(authority, plan->space);
     return OUTCOME_APPLIED;
 }
 
@@ -309,7 +283,7 @@ static enum outcome enter(const struct act *act, struct registration registratio
         return outcome;
     if (type != NULL && asked->proposal != 0)
         return propose(act, type, &digest);
-    return type == NULL || is_approved(act, type, &digest) ? add_version(act, &plan)
+    return type == NULL || is_approved(act, type, &digest) ? add_version(act, type, &plan)
                                                            : OUTCOME_SCHEMA_NOT_APPROVED;
 }
 

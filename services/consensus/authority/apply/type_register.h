@@ -4,9 +4,6 @@
  * Pure; private to the authority. A version names the one that it replaces, so only one of two
  * that race is applied. If that one lists approvers, k of them have to agree first, whatever the
  * change is: a new step could otherwise lead around their votes. A retirement is a version too.
- *
- * A root's child, with all below it, may register as many versions and bytes as it leaves free, so
- * the namespace's owner always has room.
  */
 #ifndef APM2_AUTHORITY_TYPE_REGISTER_H
 #define APM2_AUTHORITY_TYPE_REGISTER_H

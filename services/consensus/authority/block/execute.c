@@ -25,6 +25,7 @@
 #include "services/consensus/authority/lookup/member.h"
 #include "services/consensus/authority/apply/member_grant.h"
 #include "services/consensus/authority/governance/namespace.h"
+#include "services/consensus/authority/object/creator.h"
 #include "services/consensus/authority/object/object.h"
 #include "services/consensus/authority/object/object_change.h"
 #include "services/consensus/authority/apply/object_write.h"
@@ -64,6 +65,7 @@ struct run {
     uint32_t n_bundles;
     uint32_t n_executed; /* of them */
     struct rewind_walk rewind;
+    struct creator_walk creators;
     struct derived derived;
     bool is_config;
     uint32_t n_events;
@@ -214,7 +216,7 @@ static enum outcome judge_event(const struct act *act, struct admit_event *event
 {
     if (act->follows_approval && !act_is_of_t0(act))
         return OUTCOME_NOT_APPROVED;
-    if (act->follows_approval && !root_acts_allow(event->type))
+    if (act->follows_approval && !root_acts_allow(act->authority, event->type))
         return OUTCOME_NO_RIGHT;
     if (act->actor != SLOT_NONE && actor_is_rotated(act->authority, act->actor))
         return OUTCOME_KEY_ROTATED_AWAY; /* by an event before it in the bundle */
@@ -265,8 +267,10 @@ static enum outcome execute_event(struct run *run, struct act *act, struct admit
     act->payload = NULL;
     if (event->type == EVENT_RootActsApproved && act->authority->rules >= RULES_JOINT) {
         act->follows_approval = true;
-        if (outcome == OUTCOME_APPLIED)
+        if (outcome == OUTCOME_APPLIED) {
             act->actor = actor_find(act->authority, &joint_root_key);
+            creator_note_proposal(act);
+        }
     }
     return outcome;
 }
@@ -460,6 +464,7 @@ void execution_begin(struct execution *execution, const struct wire_header *head
     lease_grace_begin_block(&execution->authority, header->time_ms);
     execution->authority.time_ms = header->time_ms;
     authority_follow_rules(&execution->authority, header->rules_version);
+    run->creators = creator_walk_begin(&execution->authority);
     lease_queue_forget_changes(&execution->authority);
     begin_numbers(run);
     undo_begin_block(&execution->authority, header->height, &run->derived);
@@ -512,7 +517,8 @@ const struct executed *execution_go_on(struct execution *execution, uint32_t n)
 
     if (!execution->is_running)
         return &execution->executed;
-    if (!rewind_go_on(&execution->authority, &run->rewind, n))
+    if (!rewind_go_on(&execution->authority, &run->rewind, n) ||
+        !creator_walk_go_on(&execution->authority, &run->creators, n))
         return NULL;
     while (run->n_executed < run->n_bundles && run->n_events - n_before < n)
         execute_bundle(run, &run->bundles[run->n_executed++]);

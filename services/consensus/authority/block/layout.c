@@ -201,13 +201,14 @@ static void lay_out_capabilities(struct authority *authority, struct arena *aren
 /* `site` is that of the objects. While the arena only counts, there is no struct types yet. */
 static void lay_out_types(struct authority *authority, const struct site *site)
 {
-    struct type_pool pool = {.n_reserved = type_pool_size(&authority->limits),
-                             .host = site->arena->host};
+    struct type_pool pool = type_pool_of(&authority->limits);
     struct typed *typed = column(site, sizeof(*typed));
     struct expiry lapses;
 
     lay_out_expiry(site, &lapses);
-    pool.bytes = arena_take(site->arena, pool.n_reserved, 1);
+    pool.entries.host = pool.definitions.host = site->arena->host;
+    pool.entries.bytes = arena_take(site->arena, pool.entries.n_reserved, 1);
+    pool.definitions.bytes = arena_take(site->arena, pool.definitions.n_reserved, 1);
     if (authority->types == NULL)
         return;
     authority->types->typed = typed;

@@ -43,6 +43,8 @@ void authority_follow_rules(struct authority *authority, uint64_t rules)
         seats_follow_past_rotations(authority);
         key_names_follow_past_rotations(authority);
     }
+    if (authority->rules < RULES_MEMBER_OBJECTS && rules >= RULES_MEMBER_OBJECTS)
+        authority->types->spaces_to_walk = UINT64_MAX;
     authority->rules = rules;
     limit_apply(authority);
 }

@@ -13,8 +13,12 @@ bool root_acts_open(const struct authority *authority, const struct bundle_view 
            bundle_first_type(bundle) == EVENT_RootActsApproved;
 }
 
-bool root_acts_allow(enum event_type type)
+bool root_acts_allow(const struct authority *authority, enum event_type type)
 {
+    if (event_rules(type) > authority_next_rules(authority))
+        return false; /* as for the programs that do not know it */
+    if (type == EVENT_ObjectsTransacted)
+        return authority_next_rules(authority) >= RULES_MEMBER_OBJECTS;
     return type == EVENT_CapabilityGranted || type == EVENT_CapabilityAmended ||
            type == EVENT_CapabilityRevoked || type == EVENT_MemberAssigned ||
            type == EVENT_KeyNamed || type == EVENT_LeaseReleased ||

@@ -17,7 +17,7 @@
 bool root_acts_open(const struct authority *authority, const struct bundle_view *bundle);
 
 /* May an event of this type follow it? */
-bool root_acts_allow(enum event_type type);
+bool root_acts_allow(const struct authority *authority, enum event_type type);
 
 /* The outcome that the act's RootActsApproved would have. Changes nothing. */
 enum outcome root_acts_judge(const struct act *act);

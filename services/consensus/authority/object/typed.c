@@ -1,18 +1,48 @@
 #include "services/consensus/authority/object/typed.h"
 
+#include "common/pure/base/must.h"
 #include "services/consensus/authority/object/object.h"
 
 static struct span state_name(const struct typed *typed)
 {
-    return definition_state(typed->version->definition, typed->state).name;
+    return definition_state(typed_definition(typed), typed_state(typed)).name;
 }
 
-/* A compatible version has all states of the one before, but may number them differently. */
 uint32_t typed_state(const struct typed *typed)
 {
-    if (typed->version == typed->version->type->newest)
-        return typed->state;
-    return definition_find_state(typed_definition(typed), state_name(typed));
+    return typed->type->states[typed->state];
+}
+
+void typed_set_state(struct typed *typed, uint32_t state)
+{
+    MUST(state < definition_n_states(typed_definition(typed)));
+    typed->state = 0;
+    while (typed_state(typed) != state)
+        typed->state++;
+}
+
+/* A dropped version's memory holds only other versions, and the numbers of a type with objects
+ * never repeat. */
+struct type_version *typed_voters(const struct typed *typed)
+{
+    struct type_version *version = typed->voted_by;
+
+    return version != NULL && version->number == typed->votes_version &&
+                   version->type == typed->type
+               ? version
+               : NULL;
+}
+
+void typed_set_voters(struct typed *typed, struct type_version *version)
+{
+    struct type_version *before = typed_voters(typed);
+
+    if (before != NULL)
+        before->n_voted--;
+    if (version != NULL)
+        version->n_voted++;
+    typed->voted_by = version;
+    typed->votes_version = version != NULL ? version->number : 0;
 }
 
 struct object_typed typed_fact(const struct authority *authority, uint32_t slot)
@@ -20,14 +50,14 @@ struct object_typed typed_fact(const struct authority *authority, uint32_t slot)
     const struct typed *typed = typed_at(authority, slot);
 
     return (struct object_typed){
-        .type = definition_name(typed->version->definition),
+        .type = definition_name(typed_definition(typed)),
         .state = state_name(typed),
         .creator = typed->creator,
         .lapses_ms = typed->lapses_ms,
         .request_revision = typed->request_revision,
         .yes = typed->yes,
         .no = typed->no,
-        .votes_version = typed->voted_by != NULL ? typed->voted_by->number : 0,
+        .votes_version = typed->votes_version,
     };
 }
 
@@ -38,8 +68,8 @@ void typed_enter(const struct authority *authority, struct typed *typed, uint32_
 
     if (ttl_ms != 0 && ttl_ms < lapse_ms)
         lapse_ms = ttl_ms;
-    typed->version = typed->version->type->newest;
-    typed->state = state;
+    typed->entered_under = typed->type->newest->place;
+    typed_set_state(typed, state);
     typed->entered_ms = authority->time_ms;
     typed->lapses_ms = lapse_ms != 0 ? authority->time_ms + lapse_ms : 0;
 }
@@ -53,8 +83,9 @@ static void put(struct authority *authority, uint32_t slot)
     struct writer writer = writer_of(bytes, sizeof(bytes));
 
     writer_str(&writer, state_name(typed));
-    writer_u64(&writer, typed->version->place);
-    writer_u64(&writer, typed->voted_by != NULL ? typed->voted_by->number : 0);
+    if (authority->rules < RULES_ENDLESS_VERSIONS)
+        writer_u64(&writer, typed->entered_under);
+    writer_u64(&writer, typed->votes_version);
     writer_u64(&writer, typed->yes);
     writer_u64(&writer, typed->no);
     writer_u64(&writer, typed->request_revision);
@@ -79,15 +110,16 @@ void typed_commit(struct authority *authority, uint32_t slot)
 
 void typed_forget(struct authority *authority, uint32_t slot)
 {
-    struct type *type = typed_at(authority, slot)->version->type;
+    struct type *type = typed_at(authority, slot)->type;
 
+    typed_set_voters(typed_at(authority, slot), NULL);
     expiry_remove(&authority->types->lapses, slot);
     type->n_objects--;
     type_release(authority, type);
 }
 
 /* What equals the record's own revision or signer is left out, so most records are short. */
-struct payload_ObjectStepped typed_payload(const struct authority *authority, uint32_t slot)
+static struct payload_ObjectStepped payload_of(const struct authority *authority, uint32_t slot)
 {
     const struct object *object = &authority->objects.all[slot];
     const struct object_typed fact = typed_fact(authority, slot);
@@ -108,4 +140,25 @@ struct payload_ObjectStepped typed_payload(const struct authority *authority, ui
         .no = fact.no,
         .votes_version = fact.votes_version,
     };
+}
+
+void typed_derive(const struct authority *authority, struct derived *derived, uint32_t slot,
+                  enum event_type type, bool keeps_value)
+{
+    const uint32_t space = authority->objects.all[slot].space;
+    const uint64_t version = typed_at(authority, slot)->votes_version;
+    const bool is_too_high =
+        version > EVENT_VOTES_VERSION_MAX && authority->rules >= RULES_ENDLESS_VERSIONS;
+    UNCLEARED union event_payload payload;
+
+    /* ObjectLapsed has the same fields. */
+    payload.ObjectStepped = payload_of(authority, slot);
+    payload.ObjectStepped.keeps_value = keeps_value;
+    if (is_too_high)
+        payload.ObjectStepped.votes_version = 0;
+    authority_derive(authority, derived, space, type, &payload);
+    if (!is_too_high)
+        return;
+    payload.ApproversNamed.votes_version = version;
+    authority_derive(authority, derived, space, EVENT_ApproversNamed, &payload);
 }

@@ -13,10 +13,15 @@
 #include "services/consensus/authority/type/type.h"
 
 struct typed {
-    const struct type_version *version;  /* which numbers `state` */
-    const struct type_version *voted_by; /* whose approvers `yes` and `no` stand for; NULL: none */
-    uint32_t state;
+    struct type *type;
+    /* `yes` and `no` stand for the approvers of the version with this number. 0: there is none. */
+    uint64_t votes_version;
+    struct type_version *voted_by; /* may have been dropped, so use typed_voters */
+    uint32_t state;                /* an index into the type's `states` */
+    /* Before RULES_ENDLESS_VERSIONS, the place of the version under which it entered that state. */
+    uint32_t entered_under;
     uint16_t yes, no;
+    struct joint_name member;  /* for which its creator worked (creator.h) */
     uint64_t request_revision; /* when it last entered a state or got a value, other than by vote */
     uint64_t entered_ms;
     uint64_t lapses_ms; /* 0: not by time */
@@ -34,8 +39,13 @@ static inline struct typed *typed_at(const struct authority *authority, uint32_t
 
 static inline const struct definition *typed_definition(const struct typed *typed)
 {
-    return typed->version->type->newest->definition;
+    return typed->type->newest->definition;
 }
+
+/* The version whose approvers the votes stand for. NULL: there is none, or it was dropped. */
+struct type_version *typed_voters(const struct typed *typed);
+/* `version` may be NULL. */
+void typed_set_voters(struct typed *typed, struct type_version *version);
 
 /* The key that now acts for the object's creator. */
 static inline const struct key *typed_current_creator(const struct authority *authority,
@@ -46,6 +56,7 @@ static inline const struct key *typed_current_creator(const struct authority *au
 
 /* As the newest version numbers it. */
 uint32_t typed_state(const struct typed *typed);
+void typed_set_state(struct typed *typed, uint32_t state);
 struct object_typed typed_fact(const struct authority *authority, uint32_t slot);
 
 /* The object enters this state of the newest version, and its lapse by time begins. `ttl_ms`
@@ -58,7 +69,8 @@ void typed_commit(struct authority *authority, uint32_t slot);
 /* The object is about to be removed. */
 void typed_forget(struct authority *authority, uint32_t slot);
 
-/* The payload of an ObjectStepped or an ObjectLapsed, without `keeps_value`. */
-struct payload_ObjectStepped typed_payload(const struct authority *authority, uint32_t slot);
+/* Derives the ObjectStepped or ObjectLapsed that tells the object's present state. */
+void typed_derive(const struct authority *authority, struct derived *derived, uint32_t slot,
+                  enum event_type type, bool keeps_value);
 
 #endif

@@ -3,6 +3,8 @@
 #include "services/consensus/authority/lookup/actor.h"
 #include "services/consensus/authority/lookup/share.h"
 #include "services/consensus/authority/capability/share_count.h"
+#include "services/consensus/authority/apply/key_name.h"
+#include "services/consensus/authority/type/type_room.h"
 
 static const enum share_table tables[LIMITS] = {[LIMIT_leases_max] = SHARE_OF_LEASES,
                                                 [LIMIT_capabilities_max] = SHARE_OF_PLACES,
@@ -90,4 +92,20 @@ struct fill_left authority_left_for(const struct authority *authority,
             left = (struct fill_left){n, authority->capabilities[at].leases_max != 0};
     }
     return left;
+}
+
+bool authority_space_fills(const struct authority *authority, uint32_t space,
+                           struct fill ret_fills[SPACE_ROOMS])
+{
+    if (space >= authority->n_spaces)
+        return false;
+    const struct span name = name_span(&authority->spaces[space]);
+    const struct type_load load = type_room_highest_load(authority, space);
+    ret_fills[ROOM_OF_VERSIONS] =
+        (struct fill){.n = load.n_versions, .max = TYPE_VERSIONS_MAX, .space = name};
+    ret_fills[ROOM_OF_DEFINITION_BYTES] =
+        (struct fill){.n = load.n_bytes, .max = TYPE_BYTES_MAX, .space = name};
+    ret_fills[ROOM_OF_NAMES] = (struct fill){
+        .n = key_names_highest_load(authority, space), .max = KEY_NAMES_MAX, .space = name};
+    return true;
 }

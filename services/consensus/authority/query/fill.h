@@ -33,6 +33,13 @@ struct fill_left {
 struct fill_left authority_left_for(const struct authority *authority,
                                     const struct authority_question *question, enum limit limit);
 
+enum space_room { ROOM_OF_VERSIONS, ROOM_OF_DEFINITION_BYTES, ROOM_OF_NAMES, SPACE_ROOMS };
+
+/* Of the namespace with this index, for the tenant that is nearest to a refusal: what that tenant
+ * has counts twice. False: there is no such namespace. */
+bool authority_space_fills(const struct authority *authority, uint32_t space,
+                           struct fill ret_fills[SPACE_ROOMS]);
+
 static inline double fill_ratio(const struct fill *fill)
 {
     return fill->n >= fill->max ? 1 : (double)fill->n / fill->max;

@@ -27,7 +27,7 @@ static struct version_view view_of(const struct type_version *version)
         .bytes = definition_bytes(version->definition),
         .digest = version->digest,
         .number = version->number,
-        .is_newest = version == version->type->newest && !version->is_last,
+        .is_newest = type_is_in_force(version),
         .is_retired = definition_is_retired(version->definition),
         .has_had_groups = version == version->type->newest && has_had_groups(version),
         .place = version->place,
@@ -160,8 +160,10 @@ void authority_claim_votes(const struct authority *authority, struct span space,
                        sizeof(object->state));
     if (definition_takes_votes(definition, typed_state(&typed)))
         tally = vote_tally(authority, slot);
-    else if (typed.voted_by != NULL)
-        definition = typed.voted_by->definition;
+    else if (typed_voters(&typed) != NULL)
+        definition = typed_voters(&typed)->definition;
+    else
+        tally = (struct tally){.yes = 0};
     object->need = definition_approvers(definition).need;
     object->requester = typed.creator;
     list_voters(definition_approvers(definition), tally.yes, &object->yes);
@@ -169,14 +171,15 @@ void authority_claim_votes(const struct authority *authority, struct span space,
 }
 
 bool authority_find_creator(const struct authority *authority, struct span space, struct span name,
-                            struct key *ret_key)
+                            struct creator_view *ret_creator)
 {
     const uint32_t at = authority_space(authority, space);
     const uint32_t slot = at != SLOT_NONE ? object_find(authority, at, name) : SLOT_NONE;
 
     if (slot == SLOT_NONE || !authority->objects.all[slot].is_typed)
         return false;
-    *ret_key = *typed_current_creator(authority, typed_at(authority, slot));
+    const struct typed *typed = typed_at(authority, slot);
+    *ret_creator = (struct creator_view){*typed_current_creator(authority, typed), typed->member};
     return true;
 }
 

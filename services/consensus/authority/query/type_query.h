@@ -15,7 +15,7 @@ struct version_view {
     struct span name; /* of the type */
     struct span bytes;
     struct hash digest;
-    uint32_t number; /* in its type, from 1 */
+    uint64_t number; /* in its type, from 1 */
     bool is_newest;  /* and it governs its prefix */
     bool is_retired;
     bool has_had_groups; /* it is the newest, and its objects may have votes of groups */
@@ -24,7 +24,7 @@ struct version_view {
     uint64_t time_ms, height, seq;
 };
 
-/* Of all types of the namespace. */
+/* Of all types of the namespace, without those that were dropped. */
 uint32_t authority_count_versions(const struct authority *authority, struct span space);
 /* Oldest first. `place` is below their count (MUST). */
 struct version_view authority_version_at(const struct authority *authority, struct span space,
@@ -65,7 +65,7 @@ struct approver_view {
 struct standing_view {
     uint32_t n;
     struct approver_view approvers[DEFINITION_APPROVERS_MAX];
-    uint32_t votes_since; /* votes under an older version do not count for a pending request */
+    uint64_t votes_since; /* votes under an older version do not count for a pending request */
     struct hash proposed; /* zero: nothing is */
     struct key proposer;
     uint64_t proposal_seq, proposal_ends_ms;
@@ -81,9 +81,14 @@ bool authority_standing(const struct authority *authority, struct span space, ui
 void authority_claim_votes(const struct authority *authority, struct span space,
                            struct claim_object *object);
 
-/* The key that now acts for the creator of a typed object. False: there is no such object. */
+struct creator_view {
+    struct key key;           /* that now acts for the creator of a typed object */
+    struct joint_name member; /* to which the object belongs; empty: none */
+};
+
+/* False: there is no such object. */
 bool authority_find_creator(const struct authority *authority, struct span space, struct span name,
-                            struct key *ret_key);
+                            struct creator_view *ret_creator);
 
 struct key_name_view {
     struct key key, named_by;

@@ -7,10 +7,10 @@
 #include "services/consensus/authority/type/type.h"
 #include "services/consensus/authority/object/typed.h"
 
-CODEC_COVERS(struct type_version, 1080);
-CODEC_COVERS(struct type, 1000);
+CODEC_COVERS(struct type_version, 1096);
+CODEC_COVERS(struct type, 1016);
 CODEC_COVERS(struct named_key, 208);
-CODEC_COVERS(struct typed, 144);
+CODEC_COVERS(struct typed, 192);
 
 /* ---- versions ---- */
 
@@ -34,6 +34,25 @@ static bool may_follow(const struct authority *authority, const struct type_plan
              definition_is_compatible(type->newest->definition, plan->definition, NULL)));
 }
 
+/* Whether versions with a gap between them are compatible cannot be told, but a step that names the
+ * older one has to exist in the newer. */
+static bool keeps_steps(const struct definition *older, const struct definition *newer)
+{
+    for (uint32_t i = 0; i < definition_n_steps(older); i++) {
+        const struct definition_step step = definition_step(older, i);
+        const uint32_t now = definition_find_step(newer, step.name);
+        if (now == DEFINITION_UNKNOWN ||
+            definition_step(newer, now).needs_approval != step.needs_approval)
+            return false;
+    }
+    return true;
+}
+
+static bool may_have_gaps(const struct authority *authority)
+{
+    return authority->rules >= RULES_ENDLESS_VERSIONS;
+}
+
 static void load_version(struct codec *codec, struct authority *authority, struct type_plan *plan,
                          struct span bytes)
 {
@@ -43,13 +62,13 @@ static void load_version(struct codec *codec, struct authority *authority, struc
     if (codec_expect(codec, plan->definition != NULL, "a definition is invalid") &&
         codec_expect(codec,
                      object_name_is_valid(plan->prefix, EVENT_RESOURCE_MAX) &&
-                         may_follow(authority, plan),
+                         (may_have_gaps(authority) || may_follow(authority, plan)),
                      "a definition does not fit its prefix"))
-        (void)codec_expect(codec,
-                           definition_weight(plan->definition) <=
-                                   TYPE_KEPT_BYTES_MAX - shelf->n_bytes &&
-                               type_add(authority, plan) != NULL,
-                           "it has more definitions than there is room for");
+        (void)codec_expect(
+            codec,
+            definition_weight(plan->definition) <= TYPE_KEPT_BYTES_MAX - shelf->n_bytes &&
+                (may_have_gaps(authority) ? type_append : type_add)(authority, plan) != NULL,
+            "it has more definitions than there is room for");
 }
 
 static void seats_codec(struct codec *codec, const struct authority *authority,
@@ -81,6 +100,48 @@ static void end_codec(struct codec *codec, struct authority *authority,
                        "a type has ended without being retired");
 }
 
+static bool is_numbered_in_turn(const struct type_version *version)
+{
+    const struct type_version *older = version->older;
+
+    if (version->compatible_since == 0 || version->compatible_since > version->policy_since ||
+        version->policy_since > version->number || version->number > OBJECT_REVISION_MAX)
+        return false;
+    if (older == NULL || version->compatible_since > older->number)
+        return true;
+    return version->number > older->number && !older->is_last &&
+           version->compatible_since == older->compatible_since &&
+           (version->number == older->number + 1
+                ? definition_is_compatible(older->definition, version->definition, NULL)
+                : keeps_steps(older->definition, version->definition));
+}
+
+/* What follows from the earlier versions is saved too, once these may have been dropped. */
+static void numbers_codec(struct codec *codec, struct type_version *version)
+{
+    codec_u64(codec, &version->number);
+    codec_u64(codec, &version->compatible_since);
+    codec_u64(codec, &version->policy_since);
+    codec_bool(codec, &version->is_last);
+    (void)codec_expect(codec, is_numbered_in_turn(version),
+                       "a definition does not fit the versions before it");
+    (void)codec_expect(codec, !version->is_last || definition_is_retired(version->definition),
+                       "a type has ended without being retired");
+}
+
+static void shelve_types(struct codec *codec, struct authority *authority, uint32_t space)
+{
+    const struct type_shelf *shelf = &authority->types->shelves[space];
+
+    for (uint32_t place = 0; place < shelf->n_versions; place++) {
+        struct type *type = shelf->versions[place]->type;
+        if (type_is_in_force(shelf->versions[place]) &&
+            codec_expect(codec, type_find_overlap(authority, space, type_prefix(type)) == NULL,
+                         "a definition does not fit its prefix"))
+            type_shelve(authority, type);
+    }
+}
+
 static void version_codec(struct codec *codec, struct authority *authority, uint32_t space,
                           uint32_t place)
 {
@@ -100,14 +161,18 @@ static void version_codec(struct codec *codec, struct authority *authority, uint
     origin_codec(codec, &plan.origin);
     if (authority->rules >= RULES_JOINT)
         codec_string(codec, plan.origin.member.text, sizeof(plan.origin.member.text));
-    if (authority->rules >= RULES_TEAMS)
+    if (authority->rules >= RULES_TEAMS && !may_have_gaps(authority))
         codec_bool(codec, &plan.is_breaking);
     if (codec_loads(codec) && codec_is_good(codec))
         load_version(codec, authority, &plan, bytes);
     if (authority->rules < RULES_TEAMS || !codec_is_good(codec))
         return;
-    seats_codec(codec, authority, authority->types->shelves[space].versions[place]);
-    end_codec(codec, authority, authority->types->shelves[space].versions[place]);
+    struct type_version *version = authority->types->shelves[space].versions[place];
+    seats_codec(codec, authority, version);
+    if (may_have_gaps(authority))
+        numbers_codec(codec, version);
+    else
+        end_codec(codec, authority, version);
 }
 
 static void consents_codec(struct codec *codec, struct type *type)
@@ -152,6 +217,8 @@ static void shelf_codec(struct codec *codec, struct authority *authority, uint32
     codec_count(codec, &n_versions, TYPE_KEPT_VERSIONS_MAX);
     for (uint32_t place = 0; place < n_versions && codec_is_good(codec); place++)
         version_codec(codec, authority, space, place);
+    if (codec_loads(codec) && may_have_gaps(authority))
+        shelve_types(codec, authority, space);
     for (uint32_t i = 0; i < shelf->n_types && codec_is_good(codec); i++)
         consents_codec(codec, shelf->types[i]);
     if (authority->rules < RULES_TEAMS)
@@ -163,26 +230,64 @@ static void shelf_codec(struct codec *codec, struct authority *authority, uint32
 
 /* ---- objects ---- */
 
-/* One of the type's versions, or NULL. */
-static void reference_codec(struct codec *codec, const struct authority *authority,
-                            const struct type *type, const struct type_version **version)
+#define NO_STATE "an object is in no state of its type"
+
+/* The type's version at a place of the shelf. NULL: the place is SLOT_NONE, or a fault. */
+static struct type_version *place_codec(struct codec *codec, const struct authority *authority,
+                                        const struct type *type, uint32_t *place)
 {
     const struct type_shelf *shelf = &authority->types->shelves[type->space];
-    uint32_t place = !codec_loads(codec) && *version != NULL ? (*version)->place : SLOT_NONE;
 
-    codec_slot(codec, &place, shelf->n_versions);
+    codec_slot(codec, place, shelf->n_versions);
+    struct type_version *version = *place < shelf->n_versions ? shelf->versions[*place] : NULL;
+    return codec_expect(codec, version == NULL || version->type == type,
+                        "an object names a version of another type")
+               ? version
+               : NULL;
+}
+
+/* The state is saved with the number that `version` gives it. */
+static void object_state_codec(struct codec *codec, struct typed *typed,
+                               const struct type_version *version)
+{
+    const struct definition *newest = typed_definition(typed);
+    uint32_t state = 0;
+
+    if (!codec_expect(codec, version != NULL, NO_STATE))
+        return;
+    if (!codec_loads(codec))
+        state = definition_find_state(version->definition,
+                                      definition_state(newest, typed_state(typed)).name);
+    codec_count(codec, &state, DEFINITION_STATES_MAX);
+    if (!codec_expect(codec, state < definition_n_states(version->definition), NO_STATE))
+        return;
+    state = definition_find_state(newest, definition_state(version->definition, state).name);
+    if (codec_expect(codec, state != DEFINITION_UNKNOWN, NO_STATE) && codec_loads(codec))
+        typed_set_state(typed, state);
+}
+
+static void voters_codec(struct codec *codec, const struct authority *authority,
+                         struct typed *typed)
+{
+    uint32_t place = typed_voters(typed) != NULL ? typed_voters(typed)->place : SLOT_NONE;
+    struct type_version *voters = place_codec(codec, authority, typed->type, &place);
+
     if (codec_loads(codec))
-        *version = place != SLOT_NONE ? shelf->versions[place] : NULL;
-    (void)codec_expect(codec, *version == NULL || (*version)->type == type,
-                       "an object names a version of another type");
+        typed_set_voters(typed, voters);
+    if (voters != NULL || !may_have_gaps(authority))
+        return;
+    codec_u64(codec, &typed->votes_version);
+    (void)codec_expect(codec, typed->votes_version < typed->type->newest->number,
+                       "an object names a dropped version that its type never had");
 }
 
 static void votes_codec(struct codec *codec, struct typed *typed)
 {
     uint32_t yes = typed->yes, no = typed->no;
-    uint32_t n_keys =
-        typed->voted_by != NULL ? definition_approvers(typed->voted_by->definition).n_keys : 0;
+    uint32_t n_keys = typed->votes_version != 0 ? DEFINITION_APPROVERS_MAX : 0;
 
+    if (typed_voters(typed) != NULL)
+        n_keys = typed_voters(typed)->n_seats;
     codec_count(codec, &yes, (1u << n_keys) - 1);
     codec_count(codec, &no, (1u << n_keys) - 1);
     if (!codec_loads(codec))
@@ -207,13 +312,19 @@ static void actor_ref_codec(struct codec *codec, const struct authority *authori
 }
 
 static void typed_codec(struct codec *codec, struct authority *authority, uint32_t slot,
-                        const struct type *type)
+                        struct type *type)
 {
     struct typed *typed = typed_at(authority, slot);
 
-    reference_codec(codec, authority, type, &typed->version);
-    reference_codec(codec, authority, type, &typed->voted_by);
-    codec_count(codec, &typed->state, DEFINITION_STATES_MAX);
+    if (codec_loads(codec)) {
+        *typed = (struct typed){.type = type};
+        type->n_objects++;
+    }
+    const struct type_version *numbering =
+        may_have_gaps(authority) ? type->newest
+                                 : place_codec(codec, authority, type, &typed->entered_under);
+    voters_codec(codec, authority, typed);
+    object_state_codec(codec, typed, numbering);
     votes_codec(codec, typed);
     codec_u64(codec, &typed->request_revision);
     codec_u64(codec, &typed->entered_ms);
@@ -222,14 +333,9 @@ static void typed_codec(struct codec *codec, struct authority *authority, uint32
     codec_key(codec, &typed->requester);
     actor_ref_codec(codec, authority, &typed->creator_actor);
     actor_ref_codec(codec, authority, &typed->requester_actor);
-    if (codec_loads(codec) && typed->version != NULL)
-        typed->version->type->n_objects++;
-    if (codec_expect(codec,
-                     typed->version != NULL &&
-                         typed->state < definition_n_states(typed->version->definition) &&
-                         typed_state(typed) != DEFINITION_UNKNOWN,
-                     "an object is in no state of its type") &&
-        codec_loads(codec) && typed->lapses_ms != 0)
+    if (authority->rules >= RULES_MEMBER_OBJECTS)
+        codec_string(codec, typed->member.text, sizeof(typed->member.text));
+    if (codec_is_good(codec) && codec_loads(codec) && typed->lapses_ms != 0)
         expiry_set(&authority->types->lapses, slot, typed->lapses_ms);
 }
 
@@ -239,13 +345,15 @@ void types_codec(struct codec *codec, struct authority *authority)
 
     if (authority->rules < RULES_TYPES)
         return;
+    if (authority->rules >= RULES_MEMBER_OBJECTS)
+        codec_u64(codec, &authority->types->spaces_to_walk);
     for (uint32_t space = 0; space < authority->n_spaces && codec_is_good(codec); space++)
         shelf_codec(codec, authority, space);
     for (uint32_t slot = 0; slot < objects->table.n_touched && codec_is_good(codec); slot++) {
         if (!table_is_used(&objects->table, slot))
             continue;
         const struct object *object = &objects->all[slot];
-        const struct type *type = type_find(authority, object->space, object_name(authority, slot));
+        struct type *type = type_find(authority, object->space, object_name(authority, slot));
         if (codec_expect(
                 codec,
                 object->is_typed == (type != NULL) &&

@@ -17,6 +17,7 @@
 #include "services/consensus/authority/base/nonce.h"
 #include "services/consensus/authority/base/object_cells.h"
 #include "common/pure/base/ring.h"
+#include "common/pure/schema/namespace_room.h"
 #include "services/consensus/authority/base/rights_filter.h"
 #include "services/consensus/authority/base/table.h"
 
@@ -248,12 +249,11 @@ struct objects {
 
 /* The names of keys in one namespace (key_name.h). A root's child, with all below it, may give as
  * many as it leaves free. */
-#define KEY_NAMES_MAX 1024u
-
 struct named_key {
     struct key key, named_by;
     struct key current; /* what has become of `key` by its own rotations */
     uint64_t branch;    /* as in struct type_origin */
+    uint32_t actor;     /* the slot in which `current` was last found; not a part of the state */
     uint32_t size;
     uint8_t name[EVENT_KEY_NAME_MAX];
 };

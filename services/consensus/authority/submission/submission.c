@@ -68,7 +68,7 @@ static struct admit_fault admit_at_door(const struct authority *authority, struc
 
     /* The state decides nothing about a root's act here: one refusal would stop all the others. */
     if (visit->follows_approval)
-        return found.code != OUTCOME_APPLIED || root_acts_allow(event.type)
+        return found.code != OUTCOME_APPLIED || root_acts_allow(authority, event.type)
                    ? found
                    : admit_fault_of(OUTCOME_NO_RIGHT, "", "a joint root cannot send this type");
     visit->follows_approval = event.type == EVENT_RootActsApproved;

@@ -2,42 +2,29 @@
 
 #include "common/pure/base/must.h"
 
-#define POOL_STEP_BYTES ((size_t)1 * MIB)
-#define POOL_BYTES_MIN ((size_t)16 * MIB)
-#define POOL_BYTES_MAX                                                                             \
-    ((size_t)NAMESPACES_MAX * TYPE_KEPT_VERSIONS_MAX *                                             \
-     (DEFINITION_SIZE_OF(TYPE_KEPT_BYTES_MAX / TYPE_KEPT_VERSIONS_MAX) +                           \
-      sizeof(struct type_version) + sizeof(struct type)))
+#define DEFINITIONS_BYTES_MIN ((size_t)16 * MIB)
+#define ENTRIES_BYTES_MIN ((size_t)4 * MIB)
 
 _Static_assert(DEFINITION_BASIC_BYTES_MAX == EVENT_DEFINITION_MAX &&
                    DEFINITION_BYTES_MAX == EVENT_EXTENDED_DEFINITION_MAX,
                "an event holds any definition");
 
-size_t type_pool_size(const struct authority_limits *limits)
+static struct pool_region region_of(const struct authority_limits *limits, size_t min, size_t max)
 {
-    size_t size = POOL_BYTES_MAX * limits->leases_reserved / LEASES_HIGHEST;
-
-    return size > POOL_BYTES_MIN ? size : POOL_BYTES_MIN;
+    return (struct pool_region){.n_reserved =
+                                    max_u64(min, max * limits->leases_reserved / LEASES_HIGHEST)};
 }
 
-/* NULL: the pool is exhausted. */
-static void *pool_take(struct type_pool *pool, size_t size)
+struct type_pool type_pool_of(const struct authority_limits *limits)
 {
-    size_t at = (pool->n_used + 7) / 8 * 8, end = at + size;
+    const size_t n = (size_t)NAMESPACES_MAX * (TYPE_KEPT_VERSIONS_MAX + 1);
+    const size_t each = DEFINITION_SIZE_OF(TYPE_KEPT_BYTES_MAX / TYPE_KEPT_VERSIONS_MAX);
 
-    if (end > pool->n_reserved) {
-        if (pool->host != NULL)
-            pool->host->exhaust();
-        return NULL;
-    }
-    if (end > pool->n_usable && pool->host != NULL) {
-        size_t from = pool->n_usable;
-        pool->n_usable =
-            pool->n_reserved - end > POOL_STEP_BYTES ? end + POOL_STEP_BYTES : pool->n_reserved;
-        pool->host->extend(pool->bytes + from, pool->n_usable - from);
-    }
-    pool->n_used = end;
-    return pool->bytes + at;
+    return (struct type_pool){
+        .entries = region_of(limits, ENTRIES_BYTES_MIN,
+                             n * (sizeof(struct type_version) + sizeof(struct type))),
+        .definitions = region_of(limits, DEFINITIONS_BYTES_MIN, type_pool_need(n, each)),
+    };
 }
 
 /* How many prefixes come before the name, or are equal to it. */
@@ -87,14 +74,14 @@ const struct type_version *type_find_version(const struct type *type, const stru
 
 /* The versions of a prefix are numbered on after a retirement, so that a number names one of them.
  */
-static struct type *revive_or_make(struct types *types, const struct type_plan *plan)
+static struct type *find_or_make(struct types *types, const struct type_plan *plan)
 {
     const struct type_shelf *shelf = &types->shelves[plan->space];
 
     for (uint32_t i = 0; i < shelf->n_versions; i++)
         if (span_eq(type_prefix(shelf->versions[i]->type), plan->prefix))
             return shelf->versions[i]->type;
-    struct type *type = pool_take(&types->pool, sizeof(*type));
+    struct type *type = type_pool_take(&types->pool, &types->pool.free_types, sizeof(*type));
     if (type == NULL)
         return NULL;
     *type = (struct type){.space = plan->space, .prefix_size = (uint32_t)plan->prefix.size};
@@ -102,18 +89,14 @@ static struct type *revive_or_make(struct types *types, const struct type_plan *
     return type;
 }
 
-static struct type *find_or_make(struct authority *authority, const struct type_plan *plan)
+void type_shelve(struct authority *authority, struct type *type)
 {
-    struct type_shelf *shelf = &authority->types->shelves[plan->space];
-    struct type *type = type_find(authority, plan->space, plan->prefix);
+    struct type_shelf *shelf = &authority->types->shelves[type->space];
+    const uint32_t place = count_up_to(shelf, type_prefix(type));
 
-    if (type != NULL || (type = revive_or_make(authority->types, plan)) == NULL)
-        return type;
-    uint32_t place = count_up_to(shelf, plan->prefix);
     for (uint32_t i = shelf->n_types++; i > place; i--)
         shelf->types[i] = shelf->types[i - 1];
     shelf->types[place] = type;
-    return type;
 }
 
 static void forget_next_version(struct type *type)
@@ -122,45 +105,98 @@ static void forget_next_version(struct type *type)
     memset(type->consents, 0, sizeof(type->consents));
 }
 
-struct type_version *type_add(struct authority *authority, const struct type_plan *plan)
+/* While a type has objects, each version keeps all states of the one before. */
+static void renumber_states(struct type *type, const struct definition *next)
+{
+    const struct definition *present = type->n_objects > 0 ? type->newest->definition : NULL;
+    uint32_t n = 0, listed = 0;
+
+    for (; present != NULL && n < definition_n_states(present); n++) {
+        const uint32_t state =
+            definition_find_state(next, definition_state(present, type->states[n]).name);
+        MUST(state < DEFINITION_STATES_MAX);
+        type->states[n] = (uint8_t)state;
+        listed |= DEFINITION_BIT(state);
+    }
+    for (uint32_t state = 0; state < definition_n_states(next); state++)
+        if ((listed & DEFINITION_BIT(state)) == 0)
+            type->states[n++] = (uint8_t)state;
+}
+
+static void number_version(struct type_version *version, bool is_breaking)
+{
+    const struct type_version *older = version->older;
+    const bool continues = older != NULL && !older->is_last && !is_breaking;
+
+    version->number = older != NULL ? older->number + 1 : 1;
+    version->compatible_since = continues ? older->compatible_since : version->number;
+    version->policy_since =
+        continues && definition_has_same_policy(older->definition, version->definition)
+            ? older->policy_since
+            : version->number;
+}
+
+struct type_version *type_append(struct authority *authority, const struct type_plan *plan)
 {
     struct type_shelf *shelf = &authority->types->shelves[plan->space];
-    const struct span bytes = definition_bytes(plan->definition);
-    size_t size = definition_size(plan->definition);
-    const uint32_t weight = definition_weight(plan->definition);
-    void *copy = pool_take(&authority->types->pool, size);
-    struct type_version *version = pool_take(&authority->types->pool, sizeof(*version));
-    struct type *type = copy != NULL && version != NULL ? find_or_make(authority, plan) : NULL;
+    struct type_pool *pool = &authority->types->pool;
+    struct type_version *version = type_pool_take(pool, &pool->free_versions, sizeof(*version));
+    struct type *type = version != NULL ? find_or_make(authority->types, plan) : NULL;
 
-    MUST(shelf->n_versions < TYPE_KEPT_VERSIONS_MAX &&
-         weight <= TYPE_KEPT_BYTES_MAX - shelf->n_bytes);
+    MUST(shelf->n_versions <= TYPE_KEPT_VERSIONS_MAX);
     if (type == NULL)
         return NULL;
-    memcpy(copy, plan->definition, size);
-    const struct type_version *older = type->newest;
-    uint32_t number = older != NULL ? older->number + 1 : 1;
-    const bool continues = older != NULL && !older->is_last && !plan->is_breaking;
     *version = (struct type_version){
-        .digest = definition_digest(bytes),
+        .digest = definition_digest(definition_bytes(plan->definition)),
         .type = type,
-        .older = older,
-        .definition = copy,
-        .number = number,
+        .older = type->newest,
         .place = shelf->n_versions,
-        .compatible_since = continues ? older->compatible_since : number,
-        .policy_since = continues && definition_has_same_policy(older->definition, copy)
-                            ? older->policy_since
-                            : number,
+        .n_seats = definition_approvers(plan->definition).n_keys,
         .origin = plan->origin,
     };
-    version->n_seats = definition_approvers(copy).n_keys;
-    memcpy(version->holders, definition_approvers(copy).keys,
+    if (!type_pool_store(pool, plan->definition, &version->definition))
+        return NULL;
+    number_version(version, plan->is_breaking);
+    memcpy(version->holders, definition_approvers(version->definition).keys,
            version->n_seats * sizeof(struct key));
+    renumber_states(type, version->definition);
     type->newest = version;
+    type->n_versions++;
     forget_next_version(type);
     shelf->versions[shelf->n_versions++] = version;
-    shelf->n_bytes += weight;
+    shelf->n_bytes += definition_weight(version->definition);
     return version;
+}
+
+struct type_version *type_add(struct authority *authority, const struct type_plan *plan)
+{
+    struct type_version *version = type_append(authority, plan);
+
+    if (version != NULL && (version->older == NULL || version->older->is_last))
+        type_shelve(authority, version->type);
+    return version;
+}
+
+void type_drop(struct authority *authority, struct type_version *version)
+{
+    struct type *type = version->type;
+    struct type_shelf *shelf = &authority->types->shelves[type->space];
+    struct type_pool *pool = &authority->types->pool;
+
+    MUST(type_may_drop(version));
+    shelf->n_versions--;
+    for (uint32_t place = version->place; place < shelf->n_versions; place++) {
+        struct type_version *later = shelf->versions[place] = shelf->versions[place + 1];
+        later->place = place;
+        if (later->older == version)
+            later->older = version->older;
+    }
+    shelf->n_bytes -= definition_weight(version->definition);
+    type_pool_discard(pool, version->definition);
+    version->number = 0;
+    type_pool_give(&pool->free_versions, version);
+    if (--type->n_versions == 0)
+        type_pool_give(&pool->free_types, type);
 }
 
 void type_release(struct authority *authority, struct type *type)

@@ -1,10 +1,9 @@
 /*
- * type - the registered types of each namespace, with all their versions.
+ * type - the registered types of each namespace, with their versions.
  *
  * Pure; private to the authority. A type governs the objects below one prefix, and the prefixes of
- * a namespace do not overlap. A retired type leaves the shelf with its last object, but no version
- * is ever removed. All of them lie in one pool, which only grows: pointers stay valid, and where
- * something stands is no part of the state.
+ * a namespace do not overlap. A retired type leaves the shelf with its last object. Its versions
+ * stay, like all replaced ones, until they are dropped to make room (type_room.h).
  */
 #ifndef APM2_AUTHORITY_TYPE_H
 #define APM2_AUTHORITY_TYPE_H
@@ -12,13 +11,10 @@
 #include "common/pure/base/expiry.h"
 #include "common/pure/schema/definition.h"
 #include "services/consensus/authority/state/state.h"
+#include "services/consensus/authority/type/type_pool.h"
 
-/* In one namespace: the versions of all types, and the weights of their definitions. */
-#define TYPE_VERSIONS_MAX 256u
-#define TYPE_BYTES_MAX (1u * MIB)
-/* A retirement does not count if it outweighs the version that it retires by at most this. Each
- * counted version can be followed by one such retirement, so a shelf holds twice the limits. */
-#define TYPE_RETIREMENT_BYTES 64u
+/* What a shelf keeps, with the versions that are no longer in force. Under rules 5, each version
+ * that counts can be followed by a retirement that does not, so this is twice the limits. */
 #define TYPE_KEPT_VERSIONS_MAX (2 * TYPE_VERSIONS_MAX)
 #define TYPE_KEPT_BYTES_MAX (2 * TYPE_BYTES_MAX + TYPE_VERSIONS_MAX * TYPE_RETIREMENT_BYTES)
 
@@ -53,12 +49,13 @@ struct approver_seat {
 struct type_version {
     struct hash digest;
     struct type *type;
-    const struct type_version *older; /* NULL: it is the first */
-    const struct definition *definition;
-    uint32_t number;           /* in its type, from 1 */
+    struct type_version *older;          /* the newest earlier one that is kept; NULL: none */
+    const struct definition *definition; /* may move with any registration */
+    uint64_t number;                     /* in its type, from 1; 0: it was dropped */
+    uint64_t policy_since;     /* the number of the version that last changed the approvers or k */
+    uint64_t compatible_since; /* and of the last one that was incompatible, or a first one */
     uint32_t place;            /* among the versions of its namespace, from 0 */
-    uint32_t policy_since;     /* the number of the version that last changed the approvers or k */
-    uint32_t compatible_since; /* and of the last one that was incompatible, or a first one */
+    uint32_t n_voted;          /* objects with votes under it; follows from the rest of the state */
     bool is_last;              /* its type has left the shelf under it */
     uint32_t n_seats;
     struct key holders[DEFINITION_APPROVERS_MAX]; /* the keys that the seats belong to now */
@@ -81,7 +78,10 @@ struct type_proposal {
 
 struct type {
     struct type_version *newest;
-    uint32_t n_objects; /* follows from the rest of the state */
+    uint32_t n_objects, n_versions; /* these follow from the rest of the state */
+    /* Objects name their states by an index into this list, which new versions only extend. It has
+     * the numbers that the newest version gives them. */
+    uint8_t states[DEFINITION_STATES_MAX];
     struct type_proposal proposal;
     uint32_t space;
     uint32_t prefix_size;
@@ -93,14 +93,9 @@ struct type {
 struct type_shelf {
     uint32_t n_types, n_versions;
     uint32_t n_bytes;
-    struct type *types[TYPE_KEPT_VERSIONS_MAX];            /* in the order of their prefixes */
-    struct type_version *versions[TYPE_KEPT_VERSIONS_MAX]; /* oldest first */
-};
-
-struct type_pool {
-    uint8_t *bytes;
-    size_t n_used, n_usable, n_reserved;
-    const struct arena_host *host;
+    /* A new version enters before an old one is dropped for it. */
+    struct type *types[TYPE_KEPT_VERSIONS_MAX + 1];            /* in the order of their prefixes */
+    struct type_version *versions[TYPE_KEPT_VERSIONS_MAX + 1]; /* oldest first */
 };
 
 struct typed;
@@ -108,8 +103,9 @@ struct typed;
 struct types {
     struct type_shelf shelves[NAMESPACES_MAX];
     struct key_names names[NAMESPACES_MAX];
-    struct typed *typed;  /* by the slots of objects (typed.h) */
-    struct expiry lapses; /* likewise */
+    struct typed *typed;     /* by the slots of objects (typed.h) */
+    struct expiry lapses;    /* likewise */
+    uint64_t spaces_to_walk; /* a bit for each whose objects the next block visits (creator.h) */
 
     /* No part of the state. */
     struct type_pool pool;
@@ -120,6 +116,11 @@ struct types {
 static inline struct span type_prefix(const struct type *type)
 {
     return span_of(type->prefix, type->prefix_size);
+}
+
+static inline bool type_is_in_force(const struct type_version *version)
+{
+    return version == version->type->newest && !version->is_last;
 }
 
 /* The type that governs this name; NULL: none. */
@@ -138,14 +139,26 @@ struct type_plan {
     struct type_origin origin;
 };
 
-/* Makes it the newest version, and forgets all consents. The namespace has room (MUST). Returns
- * NULL if the pool is exhausted. The caller puts it under the root. */
+/* Makes it the newest version, and forgets all consents. Returns NULL if the pool is exhausted. The
+ * caller puts it under the root. */
 struct type_version *type_add(struct authority *authority, const struct type_plan *plan);
+/* The two halves of that, for a saved state whose versions have gaps. The second puts the type on
+ * the shelf, where no prefix may overlap its own. */
+struct type_version *type_append(struct authority *authority, const struct type_plan *plan);
+void type_shelve(struct authority *authority, struct type *type);
 /* Frees the prefix if the type is retired and has no objects. */
 void type_release(struct authority *authority, struct type *type);
 
-/* Address space for the pool. That of the highest limit of leases holds all that the rules allow.
- */
-size_t type_pool_size(const struct authority_limits *limits);
+/* It is not in force. A type's newest version goes last, so that no number is used twice while the
+ * type is remembered. */
+static inline bool type_may_drop(const struct type_version *version)
+{
+    return version != version->type->newest || (version->is_last && version->older == NULL);
+}
+void type_drop(struct authority *authority, struct type_version *version);
+
+/* The pool's address space, without memory. That of the highest limit of leases holds all that the
+ * rules allow. */
+struct type_pool type_pool_of(const struct authority_limits *limits);
 
 #endif

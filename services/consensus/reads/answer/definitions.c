@@ -1,6 +1,7 @@
 /* The registered versions of types and the names of keys, as executed here. */
 #include "common/platform/json/json_field.h"
 #include "common/pure/event/login.h"
+#include "common/pure/schema/namespace_room.h"
 #include "services/consensus/reads/answer/answers.h"
 
 #include "common/platform/os/log.h"
@@ -148,19 +149,40 @@ enum apm_err query_definition_summary(const struct reads *reads, struct query_ar
                   ret_body);
 }
 
+/* By the names of those objects that belong to one. */
+static json_t *members_json(const struct reads *reads, const char *space, const json_t *names)
+{
+    json_t *members = json_object();
+    struct creator_view creator;
+
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        if (authority_find_creator(replica_authority(reads->replica), log_text(space),
+                                   log_text(name), &creator) &&
+            joint_name_is_set(&creator.member))
+            json_object_set_new(members, name, json_string(creator.member.text));
+    }
+    return members;
+}
+
 enum apm_err query_creator(const struct reads *reads, struct query_args *args, struct buf *ret_body)
 {
     char space[ID_BYTES_MAX + 1] = NAMESPACE_KERNEL, name[EVENT_RESOURCE_MAX + 1];
-    struct key key;
+    const json_t *names = json_object_get(query_json(args), "resources");
+    struct creator_view creator;
 
     (void)query_text(args, "namespace", space);
+    if (json_is_array(names) && json_array_size(names) <= CREATOR_LOOKUPS_MAX)
+        return answer(reads, args, json_pack("{s:o}", "members", members_json(reads, space, names)),
+                      ret_body);
     if (!query_resource(args, name)) {
         admin_error_body(ret_body, "resource: must be the name of a typed object", NULL);
         return APM_ERR_BAD_INPUT;
     }
     const bool is_found = authority_find_creator(replica_authority(reads->replica), log_text(space),
-                                                 log_text(name), &key);
-    return answer(reads, args, json_pack("{s:o?}", "creator", is_found ? key_json(&key) : NULL),
+                                                 log_text(name), &creator);
+    return answer(reads, args,
+                  json_pack("{s:o?}", "creator", is_found ? key_json(&creator.key) : NULL),
                   ret_body);
 }
 

@@ -70,35 +70,36 @@ END_TEST
 START_TEST(the_pool_of_types_grows_with_its_use)
 {
     struct world *world = hosted_world();
-    struct type_pool *pool = &world->authority->types->pool;
+    struct pool_region *pool = &world->authority->types->pool.definitions;
 
     if (_i == 1)
         pool->n_reserved = 100 * KIB;
     EXPECT(do_register(world, 0, "a/", ORDER), APPLIED);
     EXPECT(do_register(world, 0, "b/", ORDER), APPLIED);
-    ck_assert_uint_eq(n_extensions, 1);
-    ck_assert(n_extended <= pool->n_reserved && n_extended < 2 * MIB);
+    ck_assert_uint_eq(n_extensions, 2); /* one for entries, and one for definitions */
+    ck_assert(pool->n_usable <= pool->n_reserved && n_extended < 3 * MIB);
 }
 END_TEST
 
-/* The room ends within the definition, the version and the type in turn. */
+/* The room ends within the version and the type, or within the definition. */
 START_TEST(an_exhausted_pool_adds_no_type)
 {
-    struct world *world = _i == 0 ? hosted_world() : world_new();
+    struct world *world = _i % 2 == 0 ? hosted_world() : world_new();
     struct authority *state = (struct authority *)(uintptr_t)world->authority;
-    struct type_pool *pool = &state->types->pool;
+    struct type_pool *both = &state->types->pool;
+    struct pool_region *pool = _i < 2 ? &both->entries : &both->definitions;
 
     EXPECT(do_register(world, 0, "a/", ORDER), APPLIED);
     const struct type_shelf *shelf = &state->types->shelves[KERNEL_SPACE];
     const struct type_plan plan = {.prefix = text("b/"),
                                    .definition = shelf->versions[0]->definition};
-    const size_t size = pool->n_used;
+    const size_t size = pool->n_used, n_of_entries = both->entries.n_used;
 
     for (pool->n_reserved = size; pool->n_reserved < 2 * size; pool->n_reserved += 8) {
         n_exhaustions = 0;
         ck_assert_ptr_null(type_add(state, &plan));
-        ck_assert(shelf->n_types == 1 && (n_exhaustions > 0) == (_i == 0));
-        pool->n_used = size;
+        ck_assert(shelf->n_types == 1 && (n_exhaustions > 0) == (_i % 2 == 0));
+        both->entries.n_used = n_of_entries;
     }
     ck_assert_ptr_nonnull(type_add(state, &plan));
 }
@@ -106,9 +107,11 @@ END_TEST
 
 START_TEST(the_pool_holds_one_full_namespace_and_at_the_highest_limit_all)
 {
-    ck_assert_uint_ge(type_pool_size(&(struct authority_limits){.leases_reserved = 1}),
-                      TYPE_BYTES_MAX);
-    ck_assert_uint_ge(type_pool_size(&(struct authority_limits){.leases_reserved = LEASES_HIGHEST}),
+    ck_assert_uint_ge(
+        type_pool_of(&(struct authority_limits){.leases_reserved = 1}).definitions.n_reserved,
+        TYPE_BYTES_MAX);
+    ck_assert_uint_ge(type_pool_of(&(struct authority_limits){.leases_reserved = LEASES_HIGHEST})
+                          .definitions.n_reserved,
                       NAMESPACES_MAX * TYPE_BYTES_MAX);
     ck_assert_uint_eq(execution_tables_size(&(struct authority_limits){.leases = UINT32_MAX}), 0);
 }
@@ -163,7 +166,7 @@ END_TEST
 UNIT_MAIN("layout", NULL, worlds_end, {
     tcase_add_test(tc, a_table_grows_in_few_steps_up_to_its_reservation);
     tcase_add_loop_test(tc, the_pool_of_types_grows_with_its_use, 0, 2);
-    tcase_add_loop_test(tc, an_exhausted_pool_adds_no_type, 0, 2);
+    tcase_add_loop_test(tc, an_exhausted_pool_adds_no_type, 0, 4);
     tcase_add_test(tc, the_pool_holds_one_full_namespace_and_at_the_highest_limit_all);
     tcase_add_loop_test(tc, a_root_and_its_namespace_have_names_of_1_to_64_bytes, 0, 2);
     tcase_add_loop_test(tc, a_genesis_has_a_limited_number_of_namespaces_and_validators, 0, 2);

@@ -134,11 +134,12 @@ static void add_leases(void)
     EXPECT(do_release(world, 0, "gone-2"), APPLIED);
 }
 
-static void set_up(void)
+static void set_up_under(uint64_t rules)
 {
     world = world_with((struct authority_limits){
         .leases = 512, .capabilities = 512, .actors = 512, .objects = 512, .object_cells = 4096});
     state = (struct authority *)(uintptr_t)world->authority;
+    world->rules = rules;
     add_capabilities();
     add_leases();
     EXPECT(EDIT(world, 0, on_lease(put_of("file-1", 9), "lock-1"),
@@ -151,6 +152,11 @@ static void set_up(void)
     EXPECT(STEP(world, 0, "shop.Placed", "orders/1", CENTS(1)), APPLIED);
     ck_assert_str_eq(save(), "");
     ck_assert_str_eq(load(), "");
+}
+
+static void set_up(void)
+{
+    set_up_under(rules_known);
 }
 
 START_TEST(actors_are_linked_to_their_keys_and_capabilities)
@@ -286,7 +292,6 @@ START_TEST(objects_match_their_leases_payers_and_types)
     struct objects *objects = &state->objects;
     struct object *leased = &objects->all[object_slot("file-2")];
     struct object *plain = &objects->all[object_slot("file-3")];
-    struct typed *typed = typed_at(state, object_slot("orders/1"));
 
     REFUSED(leased->lease_id, plain->lease_id, "malformed");
     REFUSED(plain->lease_id, leased->lease_id, "malformed");
@@ -294,7 +299,6 @@ START_TEST(objects_match_their_leases_payers_and_types)
     REFUSED(plain->payers.n, 0, "no capability");
     REFUSED(plain->payers.n_made, state->n_capabilities_made + 1, "no capability");
     REFUSED(objects->all[object_slot("orders/1")].is_typed, false, "type of its prefix");
-    REFUSED(typed->voted_by, state->types->shelves[KERNEL_SPACE].versions[1], "another type");
     objects->on_lease[object_slot("file-1")].next = object_slot("file-3");
     REFUSED(objects->on_lease[object_slot("file-3")].next, object_slot("file-1"), "link");
 }
@@ -379,14 +383,20 @@ static uint8_t *saved_byte_of(uint32_t *field, uint32_t other_value)
     return &saved.data[at];
 }
 
+/* Before an object's state come two places of versions under rules 5. Under rules 6 there is one,
+ * and the number of a dropped version. */
 START_TEST(a_typed_object_has_a_version_and_one_of_its_states)
 {
+    set_up_under((uint64_t)_i);
     struct typed *typed = typed_at(state, object_slot("orders/1"));
     struct type_version *const *versions = state->types->shelves[KERNEL_SPACE].versions;
     uint8_t *its_state = saved_byte_of(&typed->state, (typed->state + 1) % 3);
     uint8_t *its_version = its_state - 2;
 
-    WITH(*its_version, 0, ck_assert_str_eq(load(), "an object is in no state of its type"));
+    if (_i == 5)
+        WITH(*its_version, 0, ck_assert_str_eq(load(), "an object is in no state of its type"));
+    for (uint8_t *place = its_version; place < its_state - (_i == 6); place++)
+        WITH(*place, 2, ck_assert_str_eq(load(), "an object names a version of another type"));
     for (*its_state = 3; *its_state <= DEFINITION_STATES_MAX; ++*its_state)
         ck_assert_str_eq(load(), "an object is in no state of its type");
     /* The second version would allow less than the first, without being marked as breaking. */
@@ -435,7 +445,7 @@ UNIT_MAIN("state_codec", set_up, worlds_end, {
     tcase_add_test(tc, a_state_fits_its_genesis);
     tcase_add_test(tc, saving_writes_nothing_to_the_state);
     tcase_add_test(tc, a_state_may_be_cut_off_in_any_field);
-    tcase_add_test(tc, a_typed_object_has_a_version_and_one_of_its_states);
+    tcase_add_loop_test(tc, a_typed_object_has_a_version_and_one_of_its_states, 5, 7);
     tcase_add_test(tc, the_longest_name_of_a_typed_object_is_restored);
     tcase_add_test(tc, entries_have_names_and_owners);
     tcase_add_test(tc, a_state_fits_the_reserved_room);

@@ -513,7 +513,7 @@ START_TEST(a_damaged_entry_is_refused_or_harmless)
     const struct span bytes = state_bytes_span(&saved), last = version_for(world, "r/").bytes;
     uint8_t *end = (uint8_t *)memmem(memory, bytes.size, last.data, last.size) + last.size;
     ck_assert(survives(world, bytes));
-    for (uint8_t *at = end - 4; at < end + 80; at++) {
+    for (uint8_t *at = end - 4; at < end + 200; at++) {
         for (uint8_t bit = 1; bit < 16; bit = (uint8_t)(bit * 8)) {
             *at ^= bit;
             n_refused += !survives(world, bytes);
