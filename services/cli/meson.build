@@ -54,6 +54,7 @@ cli_sources = files(
   'approval/policy_form.c', 'governance/acts_submit.c', 'governance/acts_text.c',
   'consortium/charter.c', 'consortium/charter_check.c', 'consortium/charter_export.c',
   'consortium/charter_read.c', 'consortium/plan.c', 'consortium/plan_grants.c', 'consortium/plan_keys.c',
+  'consortium/plan_objects.c', 'consortium/plan_type_room.c', 'consortium/snapshot_objects.c',
   'consortium/plan_report.c', 'consortium/plan_types.c', 'consortium/plan_warnings.c',
   'consortium/effects.c', 'consortium/forecast.c', 'consortium/plan_amendments.c',
   'cluster/capability_row.c', 'commands/cmd_capability_amend.c',

@@ -80,3 +80,17 @@ proposal_in() {
 knows_proposal() {
     apm2 --node "$1" governance show "$2" >/dev/null 2>&1
 }
+
+# move_to_rules VERSION [OPTION...]: three validators approve it. Needs expect.sh.
+move_to_rules() {
+    local proposal node
+    expect 0 apm2 governance set-parameter "rules_version=$1"
+    proposal=$(proposal_in "$WORK/out")
+    for node in n1 n2 n3; do
+        wait_until 20 "$node knows the proposal" knows_proposal "$node" "$proposal"
+        must apm2 --node "$node" governance approve "$proposal" --yes "${@:2}"
+    done
+    for node in "${NODES[@]}"; do
+        wait_until 20 "rules $1" status_has "$node" rules_version "$1"
+    done
+}

@@ -4,6 +4,7 @@
 #include "common/pure/event/cost.h"
 #include "services/cli/cluster/known_members.h"
 #include "services/cli/consortium/plan_report.h"
+#include "services/cli/consortium/snapshot_objects.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/output/output_json.h"
@@ -153,6 +154,23 @@ static int run(const struct invocation *invocation, struct plan *plan)
     return code;
 }
 
+/* A member must not be able to block its expulsion by making its objects hard to read. */
+static enum apm_err read_snapshot(const struct invocation *invocation,
+                                  const struct charter *charter, const struct plan_options *options,
+                                  struct snapshot *snapshot, struct command_error *error)
+{
+    if (snapshot_read(invocation, charter->space, SNAPSHOT_ALL, snapshot, error) != APM_OK)
+        return error->err;
+    if (snapshot_read_objects(invocation, charter, options, snapshot, error) == APM_OK)
+        return APM_OK;
+    if (options->releases_objects || options->objects.n > 0)
+        return error->err;
+    (void)fprintf(stderr,
+                  "apm2: warning: the objects that this plan strands cannot be listed: %s\n",
+                  error->message);
+    return APM_OK;
+}
+
 int cmd_namespace_plan(const struct invocation *invocation)
 {
     const struct plan_list reinstated = list_of(invocation, OPTION_reinstate);
@@ -162,6 +180,8 @@ int cmd_namespace_plan(const struct invocation *invocation)
         .leases = list_of(invocation, OPTION_end_lease),
         .capabilities = list_of(invocation, OPTION_end_capability),
         .types = list_of(invocation, OPTION_retire),
+        .objects = list_of(invocation, OPTION_end_object),
+        .releases_objects = has_option(invocation, OPTION_release_objects),
         .releases_leases = has_option(invocation, OPTION_release_leases),
         .allows_breaking = has_option(invocation, OPTION_breaking),
     };
@@ -179,7 +199,7 @@ int cmd_namespace_plan(const struct invocation *invocation)
     if (charter_read(invocation->args[0], &charter, &error) != APM_OK)
         return say_error(invocation, &error);
     const int code =
-        snapshot_read(invocation, charter->space, SNAPSHOT_ALL, &snapshot, &error) == APM_OK
+        read_snapshot(invocation, charter, &options, &snapshot, &error) == APM_OK
             ? run(invocation,
                   &(struct plan){.charter = charter, .snapshot = &snapshot, .options = &options})
             : say_error(invocation, &error);

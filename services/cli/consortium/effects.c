@@ -28,6 +28,14 @@ static const struct list {
      "quotas that are used up, so that nothing can be added",
      {"id", "quota", "used", "limit"},
      {"ID", "QUOTA", "USED", "LIMIT"}},
+    {"ending_objects",
+     "objects that are deleted",
+     {"name", "member", "creator"},
+     {"NAME", "MEMBER", "CREATOR"}},
+    {"stranded_objects",
+     "objects whose creator's steps nobody can take (--release-objects deletes them)",
+     {"name", "member", "creator"},
+     {"NAME", "MEMBER", "CREATOR"}},
 };
 
 json_t *effects_capability_row(const struct held *held, const char *member)

@@ -123,12 +123,14 @@ bool plan_make(struct plan *plan)
     plan->fates = mem_new(plan->snapshot->n_held + 1, sizeof(*plan->fates));
     plan->lease_ends = mem_new(plan->snapshot->n_leases + 1, sizeof(*plan->lease_ends));
     plan->forecast = forecast_begin(plan->snapshot);
+    plan->object_fates = mem_new(plan->snapshot->n_objects + 1, sizeof(*plan->object_fates));
     plan->admitted = json_object();
     plan->expelled = json_object();
     plan->warnings = json_object();
     plan->next_steps = json_object();
     /* Grants come before types, so that a new policy finds its approvers' capabilities. */
-    if (!plan_keys(plan) || !plan_grants(plan) || !plan_types(plan) || !plan_leases(plan))
+    if (!plan_keys(plan) || !plan_grants(plan) || !plan_objects(plan) || !plan_types(plan) ||
+        !plan_type_room(plan) || !plan_leases(plan))
         return false;
     plan_warnings(plan);
     return true;
@@ -141,6 +143,7 @@ void plan_release(struct plan *plan)
     free(plan->fates);
     free(plan->lease_ends);
     forecast_release(&plan->forecast);
+    free(plan->object_fates);
     json_decref(plan->admitted);
     json_decref(plan->expelled);
     json_decref(plan->warnings);

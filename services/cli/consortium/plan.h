@@ -19,9 +19,10 @@ struct plan_list {
 struct plan_options {
     struct plan_list lost, stolen;                /* members */
     struct plan_list leases, capabilities, types; /* that are to end */
+    struct plan_list objects;                     /* likewise */
     uint32_t n_reinstated;
     struct key reinstated[REPEATS_MAX]; /* approvers */
-    bool releases_leases, allows_breaking;
+    bool releases_leases, releases_objects, allows_breaking;
 };
 
 /* What becomes of a capability. */
@@ -31,6 +32,8 @@ struct fate {
     bool is_revoked, loses_leases; /* itself, or with one above it */
 };
 
+enum object_fate { OBJECT_STAYS, OBJECT_IS_STRANDED, OBJECT_ENDS };
+
 struct plan {
     /* The caller sets these three, which are borrowed, and zeroes the rest. */
     const struct charter *charter;
@@ -38,10 +41,11 @@ struct plan {
     const struct plan_options *options;
 
     struct acts acts;
-    struct key *holders;      /* by grant of the file: the key that gets it */
-    struct fate *fates;       /* by capability of the snapshot */
-    bool *lease_ends;         /* by lease of the snapshot */
-    struct forecast forecast; /* of its amendments */
+    struct key *holders;            /* by grant of the file: the key that gets it */
+    struct fate *fates;             /* by capability of the snapshot */
+    bool *lease_ends;               /* by lease of the snapshot */
+    struct forecast forecast;       /* of its amendments */
+    enum object_fate *object_fates; /* by object of the snapshot */
     /* Sets of texts, as the keys of JSON objects in the order in which they came. */
     json_t *admitted, *expelled, *warnings, *next_steps;
     struct command_error error;

@@ -46,6 +46,20 @@ static json_t *list_leases(const struct plan *plan, bool wants_ending)
     return rows;
 }
 
+static json_t *list_objects(const struct plan *plan, enum object_fate fate)
+{
+    json_t *rows = json_array();
+
+    for (size_t i = 0; i < plan->snapshot->n_objects; i++) {
+        const struct held_object *object = &plan->snapshot->objects[i];
+        if (plan->object_fates[i] == fate)
+            (void)json_array_append_new(rows, json_pack("{s:s, s:s, s:s}", "name", object->name,
+                                                        "member", object->member, "creator",
+                                                        key_hex(&object->creator).text));
+    }
+    return rows;
+}
+
 json_t *plan_json(const struct plan *plan)
 {
     json_t *json =
@@ -57,6 +71,8 @@ json_t *plan_json(const struct plan *plan)
                   list_leases(plan, true), "left_over_leases", list_leases(plan, false), "warnings",
                   list_of(plan->warnings), "next_steps", list_of(plan->next_steps));
 
+    (void)json_object_set_new(json, "ending_objects", list_objects(plan, OBJECT_ENDS));
+    (void)json_object_set_new(json, "stranded_objects", list_objects(plan, OBJECT_IS_STRANDED));
     effects_add(json, &plan->forecast, plan->lease_ends);
     return json;
 }

@@ -12,8 +12,12 @@ bool plan_keys(struct plan *plan);
 bool plan_grants(struct plan *plan);
 /* A part of plan_grants. `served_by` has the branch for each grant of the file, or NULL. */
 void plan_amendments(struct plan *plan, const struct held *const *served_by);
+bool plan_objects(struct plan *plan);
 bool plan_types(struct plan *plan);
+bool plan_type_room(struct plan *plan);
 void plan_warnings(struct plan *plan);
+
+#define PLAN_RULES_HINT "apm2 governance set-parameter rules_version=6"
 
 #define PLAN_REFUSE(plan, ...) charter_refuse((plan)->charter, &(plan)->error, __VA_ARGS__)
 bool plan_refuse_option(struct plan *plan, const char *option, const char *value, const char *why);

@@ -14,6 +14,7 @@ void snapshot_release(struct snapshot *snapshot)
     free(snapshot->held);
     free(snapshot->leases);
     free(snapshot->types);
+    free(snapshot->objects);
     free(snapshot->rotations);
     json_decref(snapshot->names);
     json_decref(snapshot->index);

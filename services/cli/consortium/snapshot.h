@@ -39,6 +39,15 @@ struct held_type {
     bool is_of_t0;
 };
 
+/* A typed object. */
+struct held_object {
+    const char *name;
+    const char *member; /* to which it belongs; "": none, or the rules know of none */
+    struct key creator;
+    uint64_t created;
+    bool awaits_creator; /* a step that only its creator may take starts from its state */
+};
+
 struct held_rotation {
     struct key from, to;
 };
@@ -58,9 +67,15 @@ struct snapshot {
     struct held_lease *leases;
     struct held_type *types;
     struct held_rotation *rotations; /* those that the cluster remembers */
-    json_t *names;                   /* by key in hex */
-    json_t *index;                   /* by id: the place in `held` */
-    json_t *kept;                    /* owns the texts */
+    /* All versions that were registered, as rules 5 count them. Only the weights of those in force
+     * are known, so the others count with their sizes, which may be less. */
+    uint64_t n_past_versions, n_past_bytes;
+    size_t n_names_in_use; /* of keys that hold a capability here */
+    size_t n_objects;
+    struct held_object *objects; /* only those that snapshot_read_objects was asked for */
+    json_t *names;               /* by key in hex */
+    json_t *index;               /* by id: the place in `held` */
+    json_t *kept;                /* owns the texts */
 };
 
 /* SNAPSHOT_WORK has only the parameters, the capabilities and the leases. */

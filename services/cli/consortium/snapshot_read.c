@@ -9,6 +9,7 @@
 #include "common/platform/os/mem.h"
 #include "common/platform/schema/schema_row.h"
 #include "common/pure/event/joint.h"
+#include "common/pure/schema/namespace_room.h"
 #include "services/cli/cluster/reading.h"
 #include "services/cli/cluster/session_key.h"
 #include "services/cli/governance/acts_submit.h"
@@ -202,7 +203,26 @@ static bool take_definition(const struct source *source, json_t *page)
     type->prefix = keep(snapshot, version, "prefix");
     type->is_of_t0 = key_eq(&row.registered_by, &joint_root_key);
     snapshot->n_types += is_read;
+    if (is_read && !definition_is_retired(type->definition))
+        snapshot->n_past_bytes += definition_weight(type->definition) - row.size;
     return is_read;
+}
+
+static void count_past_versions(struct snapshot *snapshot, const json_t *rows)
+{
+    json_t *last = json_object(); /* by prefix */
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        const json_t *before = json_object_get(last, json_text(row, "prefix"));
+        const bool is_free =
+            json_flag(row, "retired") && !json_flag(before, "retired") &&
+            json_u64(row, "size") <= json_u64(before, "size") + TYPE_RETIREMENT_BYTES;
+        snapshot->n_past_versions += !is_free;
+        snapshot->n_past_bytes += is_free ? 0 : json_u64(row, "size");
+        (void)json_object_set(last, json_text(row, "prefix"), row);
+    }
+    json_decref(last);
 }
 
 static bool take_versions(const struct source *source, json_t *page)
@@ -212,6 +232,7 @@ static bool take_versions(const struct source *source, json_t *page)
 
     snapshot->types = mem_resize(snapshot->types, (snapshot->n_types + json_array_size(rows) + 1) *
                                                       sizeof(struct held_type));
+    count_past_versions(snapshot, rows);
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         if (json_flag(row, "newest") &&
@@ -224,13 +245,27 @@ static bool take_versions(const struct source *source, json_t *page)
     return true;
 }
 
+static bool holds_any(const struct snapshot *snapshot, const struct key *key)
+{
+    for (size_t i = 0; i < snapshot->n_held; i++)
+        if (snapshot->held[i].is_live && key_eq(&snapshot->held[i].subject, key))
+            return true;
+    return false;
+}
+
 static bool take_names(const struct source *source, json_t *page)
 {
+    struct snapshot *snapshot = source->snapshot;
     const json_t *rows = json_object_get(page, "key_names");
+    struct key key;
 
-    for (size_t i = 0; i < json_array_size(rows); i++)
-        (void)json_object_set(source->snapshot->names, json_text(json_array_get(rows, i), "key"),
-                              json_object_get(json_array_get(rows, i), "name"));
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        (void)json_object_set(snapshot->names, json_text(row, "key"), json_object_get(row, "name"));
+        snapshot->n_names_in_use +=
+            (take_key(row, "current_key", &key) || take_key(row, "key", &key)) &&
+            holds_any(snapshot, &key);
+    }
     return true;
 }
 

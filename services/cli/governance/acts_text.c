@@ -5,9 +5,11 @@
 #include "common/platform/json/event_json.h"
 #include "common/platform/json/json_field.h"
 #include "common/platform/json/json_show.h"
+#include "common/platform/os/mem.h"
 #include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "common/pure/event/joint.h"
+#include "common/pure/object/object_edit.h"
 #include "services/cli/approval/policy_form.h"
 #include "services/cli/cluster/key_names.h"
 
@@ -152,6 +154,31 @@ static void describe_type(const struct payload_SchemaDefined *defined, struct bu
     definition_free(definition);
 }
 
+/* A plan writes a compare of the creation before each delete. */
+static bool is_guarded_delete(const struct object_edit *test, const struct object_edit *edit)
+{
+    return test->action == OBJECT_COMPARE && test->property == OBJECT_CREATED &&
+           test->relation == OBJECT_EQUAL && test->count == 0 && test->skip == 1 &&
+           edit->action == OBJECT_DELETE && !edit->has_if_revision &&
+           span_eq(test->name, edit->name);
+}
+
+static void describe_deletions(const struct payload_ObjectsTransacted *asked, struct buf *text)
+{
+    struct object_edits *edits = mem_new(1, sizeof(*edits));
+    bool is_usual = asked->before_ms == 0;
+
+    object_edits_reopen(asked->changes, edits);
+    for (uint32_t i = 0; i < edits->n; i += 2)
+        is_usual &= i + 1 < edits->n && is_guarded_delete(&edits->list[i], &edits->list[i + 1]);
+    buf_text(text, is_usual ? "DELETE these objects, whoever has created them"
+                            : "CHANGE objects in a way that no plan writes: do not approve it");
+    for (uint32_t i = 0; is_usual && i < edits->n; i += 2)
+        buf_printf(text, "\nobject    %.*s, if it was created at revision %llu",
+                   TEXT(edits->list[i].name), (unsigned long long)edits->list[i].number);
+    free(edits);
+}
+
 static void describe(const struct root_act *act, struct buf *text)
 {
     const union event_payload *payload = &act->payload;
@@ -171,6 +198,8 @@ static void describe(const struct root_act *act, struct buf *text)
         buf_printf(text, "END the lease on %.*s\nlease id  %s",
                    TEXT(payload->LeaseReleased.resource),
                    hash_to_text(&payload->LeaseReleased.lease_id).text);
+    else if (act->type == EVENT_ObjectsTransacted)
+        describe_deletions(&payload->ObjectsTransacted, text);
     else if (act->type == EVENT_SchemaDefined)
         describe_type(&payload->SchemaDefined, text);
     else if (act->type == EVENT_SchemaRegistered)

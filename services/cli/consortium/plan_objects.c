@@ -1,0 +1,126 @@
+/* Finds the typed objects that wait for a creator whom nobody can act for after the plan, and
+ * deletes the objects that the options ask for. */
+#include <stdlib.h>
+
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/mem.h"
+#include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
+#include "common/pure/object/object_edit.h"
+#include "services/cli/consortium/plan_steps.h"
+
+/* With the longest names, so many deletions fit into one act, and into one proposal. */
+#define OBJECTS_OF_ACT_MAX 64u
+#define OBJECTS_RELEASED_MAX 1000u
+
+/* The keys in hex that hold a capability after the plan, as a new set. */
+static json_t *remaining_keys(const struct plan *plan)
+{
+    json_t *keys = json_object();
+
+    for (size_t i = 0; i < plan->snapshot->n_held; i++) {
+        const struct held *held = &plan->snapshot->held[i];
+        if (held->is_live && !plan->fates[i].is_revoked &&
+            (held->depth > 1 || !plan_list_has(&plan->options->lost, held->member)))
+            plan_say(keys, "%s", key_hex(&held->subject).text);
+    }
+    for (uint32_t i = 0; i < plan->charter->n_grants; i++)
+        plan_say(keys, "%s", key_hex(&plan->holders[i]).text);
+    return keys;
+}
+
+static bool is_stranded(const struct plan *plan, const json_t *remaining,
+                        const struct held_object *object)
+{
+    if (!object->awaits_creator)
+        return false;
+    if (object->member[0] != 0)
+        return plan_expels(plan, object->member);
+    const struct key holder = snapshot_holder(plan->snapshot, &object->creator);
+    return !json_flag(remaining, key_hex(&holder).text);
+}
+
+static void add_act(struct plan *plan, struct object_edits *edits)
+{
+    UNCLEARED uint8_t bytes[EVENT_BYTES_MAX];
+    struct writer writer = writer_of(bytes, sizeof(bytes));
+
+    object_edits_write(edits, &writer);
+    MUST(!writer.overflow);
+    acts_add(&plan->acts, EVENT_ObjectsTransacted,
+             &(union event_payload){.ObjectsTransacted = {span_of(bytes, writer.size)}});
+    edits->n = 0;
+}
+
+/* An object is deleted however its creator has changed it since, but one that somebody has created
+ * under the same name in the meantime is skipped. */
+static void delete_objects(struct plan *plan)
+{
+    struct object_edits *edits = mem_new(1, sizeof(*edits));
+
+    for (size_t i = 0; i < plan->snapshot->n_objects; i++) {
+        const struct held_object *object = &plan->snapshot->objects[i];
+        if (plan->object_fates[i] != OBJECT_ENDS)
+            continue;
+        edits->list[edits->n++] = (struct object_edit){.action = OBJECT_COMPARE,
+                                                       .name = log_text(object->name),
+                                                       .property = OBJECT_CREATED,
+                                                       .relation = OBJECT_EQUAL,
+                                                       .number = object->created,
+                                                       .skip = 1};
+        edits->list[edits->n++] =
+            (struct object_edit){.action = OBJECT_DELETE, .name = log_text(object->name)};
+        if (edits->n == 2 * OBJECTS_OF_ACT_MAX)
+            add_act(plan, edits);
+    }
+    if (edits->n > 0)
+        add_act(plan, edits);
+    free(edits);
+}
+
+static bool end_named(struct plan *plan, const char *name)
+{
+    for (size_t i = 0; i < plan->snapshot->n_objects; i++) {
+        if (text_eq(plan->snapshot->objects[i].name, name)) {
+            plan->object_fates[i] = OBJECT_ENDS;
+            return true;
+        }
+    }
+    return plan_refuse_option(plan, "--end-object", name, "no typed object has this name");
+}
+
+static void find_stranded(struct plan *plan)
+{
+    json_t *remaining = remaining_keys(plan);
+    uint32_t n = 0;
+
+    for (size_t i = 0; i < plan->snapshot->n_objects; i++)
+        if (is_stranded(plan, remaining, &plan->snapshot->objects[i]))
+            plan->object_fates[i] = plan->options->releases_objects && n++ < OBJECTS_RELEASED_MAX
+                                        ? OBJECT_ENDS
+                                        : OBJECT_IS_STRANDED;
+    if (n > OBJECTS_RELEASED_MAX)
+        plan_say(plan->next_steps, "plan again, because one plan releases only %u objects",
+                 OBJECTS_RELEASED_MAX);
+    json_decref(remaining);
+}
+
+bool plan_objects(struct plan *plan)
+{
+    const struct plan_list *named = &plan->options->objects;
+
+    if (plan->snapshot->rules < RULES_MEMBER_OBJECTS &&
+        (named->n > 0 || plan->options->releases_objects)) {
+        (void)command_fail(&plan->error, APM_ERR_REJECTED,
+                           "T0 can delete objects only from version %u of the rules on",
+                           RULES_MEMBER_OBJECTS);
+        command_hint(&plan->error, PLAN_RULES_HINT);
+        return false;
+    }
+    find_stranded(plan);
+    for (uint32_t i = 0; i < named->n; i++)
+        if (!end_named(plan, named->items[i]))
+            return false;
+    delete_objects(plan);
+    return true;
+}

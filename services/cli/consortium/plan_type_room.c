@@ -1,0 +1,132 @@
+/* Refuses a plan whose types or names of keys would find no room. Validators would reject only
+ * those acts and apply the rest, which could leave a policy with revoked approvers.
+ *
+ * What the snapshot does not tell is assumed to be favourable, so no plan that fits is refused. */
+#include "common/platform/json/json_field.h"
+#include "common/pure/base/must.h"
+#include "common/pure/governance/rules.h"
+#include "common/pure/schema/namespace_room.h"
+#include "services/cli/consortium/plan_steps.h"
+
+struct load {
+    uint64_t n_versions, n_bytes;
+};
+
+static bool are_endless(const struct plan *plan)
+{
+    return plan->snapshot->rules >= RULES_ENDLESS_VERSIONS;
+}
+
+static struct load present_load(const struct plan *plan)
+{
+    const struct snapshot *snapshot = plan->snapshot;
+    struct load load = {snapshot->n_types, 0};
+
+    if (!are_endless(plan))
+        return (struct load){snapshot->n_past_versions, snapshot->n_past_bytes};
+    for (size_t i = 0; i < snapshot->n_types; i++)
+        load.n_bytes += definition_weight(snapshot->types[i].definition);
+    return load;
+}
+
+/* Adds the version to the load. False: there is no room. `present` may be NULL. */
+static bool add_version(const struct plan *plan, const struct definition *present,
+                        const struct definition *next, struct load *load)
+{
+    const bool retires = definition_is_retired(next);
+    const bool is_no_heavier = present != NULL && !definition_is_retired(present) &&
+                               definition_weight(next) <= definition_weight(present) +
+                                                              (retires ? TYPE_RETIREMENT_BYTES : 0);
+
+    if (are_endless(plan) && present != NULL) {
+        load->n_versions--;
+        load->n_bytes -= definition_weight(present);
+    }
+    if (retires && is_no_heavier) /* a type without objects leaves at once */
+        return true;
+    load->n_versions++;
+    load->n_bytes += definition_weight(next);
+    return (are_endless(plan) && is_no_heavier) ||
+           (load->n_versions <= TYPE_VERSIONS_MAX && load->n_bytes <= TYPE_BYTES_MAX);
+}
+
+static bool refuse_version(struct plan *plan, const char *prefix, const struct load *load)
+{
+    const char *what = are_endless(plan) ? "types" : "versions of types";
+
+    if (load->n_versions > TYPE_VERSIONS_MAX)
+        (void)command_fail(&plan->error, APM_ERR_REJECTED,
+                           "SCHEMA_FULL: there is no room for the version at %s, because a "
+                           "namespace holds at most %u %s",
+                           prefix, TYPE_VERSIONS_MAX, what);
+    else
+        (void)command_fail(&plan->error, APM_ERR_REJECTED,
+                           "SCHEMA_FULL: there is no room for the version at %s, because a "
+                           "namespace holds at most %u KiB of %s",
+                           prefix, TYPE_BYTES_MAX / KIB, what);
+    if (are_endless(plan))
+        command_hint(&plan->error, "remove a type from the file, or add --retire PREFIX; `apm2 "
+                                   "schema list` shows them");
+    else
+        command_hint(&plan->error,
+                     "from version %u of the rules on, replaced versions take no "
+                     "room: " PLAN_RULES_HINT,
+                     RULES_ENDLESS_VERSIONS);
+    return false;
+}
+
+/* The two events begin with the same fields. */
+static bool check_version(struct plan *plan, const struct payload_SchemaRegistered *asked,
+                          struct load *load)
+{
+    char prefix[EVENT_RESOURCE_MAX + 1];
+    struct definition *next = NULL;
+
+    MUST(span_to_text(asked->resource, prefix, sizeof(prefix)) &&
+         definition_of_bytes(asked->definition, &next, NULL) == APM_OK);
+    const struct held_type *present = snapshot_type(plan->snapshot, prefix);
+    const bool has_room =
+        add_version(plan, present != NULL ? present->definition : NULL, next, load);
+    definition_free(next);
+    return has_room || refuse_version(plan, prefix, load);
+}
+
+static bool check_names(struct plan *plan)
+{
+    const struct snapshot *snapshot = plan->snapshot;
+    size_t n = are_endless(plan) ? snapshot->n_names_in_use : json_object_size(snapshot->names);
+
+    for (uint32_t i = 0; i < plan->acts.n; i++) {
+        const struct root_act act = acts_at(&plan->acts, i);
+        n += act.type == EVENT_KeyNamed && act.payload.KeyNamed.name.size > 0 &&
+             snapshot_name(snapshot, &act.payload.KeyNamed.subject)[0] == 0;
+    }
+    if (n <= KEY_NAMES_MAX)
+        return true;
+    (void)command_fail(&plan->error, APM_ERR_REJECTED,
+                       "NAMES_FULL: the plan needs names for %zu keys%s, but a namespace holds at "
+                       "most %u",
+                       n, are_endless(plan) ? " in use" : "", KEY_NAMES_MAX);
+    if (are_endless(plan))
+        command_hint(&plan->error, "have the members remove names of their workers' keys with "
+                                   "`apm2 key name KEY \"\"`");
+    else
+        command_hint(&plan->error,
+                     "from version %u of the rules on, the names of former keys take no "
+                     "room: " PLAN_RULES_HINT,
+                     RULES_ENDLESS_VERSIONS);
+    return false;
+}
+
+bool plan_type_room(struct plan *plan)
+{
+    struct load load = present_load(plan);
+
+    for (uint32_t i = 0; i < plan->acts.n; i++) {
+        const struct root_act act = acts_at(&plan->acts, i);
+        if (event_right(act.type) == EVENT_SchemaRegistered &&
+            !check_version(plan, &act.payload.SchemaRegistered, &load))
+            return false;
+    }
+    return check_names(plan);
+}

@@ -1,0 +1,19 @@
+/*
+ * snapshot_objects - adds the typed objects that a plan may strand or delete to its snapshot.
+ *
+ * There may be very many objects, so they are read only for a plan that needs them.
+ */
+#ifndef APM2_CLI_SNAPSHOT_OBJECTS_H
+#define APM2_CLI_SNAPSHOT_OBJECTS_H
+
+#include "services/cli/consortium/plan.h"
+
+/* Reads the objects that the options name. If the plan may strand objects or is to release them, it
+ * also reads those that wait for their creators. */
+WARN_UNUSED enum apm_err snapshot_read_objects(const struct invocation *invocation,
+                                               const struct charter *charter,
+                                               const struct plan_options *options,
+                                               struct snapshot *snapshot,
+                                               struct command_error *ret_error);
+
+#endif
