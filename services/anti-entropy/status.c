@@ -74,6 +74,23 @@ static void put_full_shares(const struct anti_entropy *entropy, struct buf *body
     buf_char(body, ']');
 }
 
+/* The history of these two is never dropped, so they only grow. */
+static void put_lasting_shares(const struct anti_entropy *entropy, struct buf *body)
+{
+    static const enum feed_share lasting[] = {SHARE_EVIDENCE, SHARE_GOVERNANCE};
+
+    buf_text(body, ",\"share_percent\":");
+    for (size_t k = 0; k < N_ELEMENTS(lasting); k++) {
+        uint64_t percent = 0;
+        for (uint32_t i = 0; i < entropy->roster.members.members.n; i++)
+            percent =
+                max_u64(percent, (uint64_t)(100 * shares_fill(&entropy->shares, i, lasting[k])));
+        buf_printf(body, "%c\"%s\":%llu", k == 0 ? '{' : ',', feed_share_name(lasting[k]),
+                   (unsigned long long)percent);
+    }
+    buf_char(body, '}');
+}
+
 static void put_forked(const struct feeds *feeds, struct buf *body)
 {
     uint32_t n = 0;
@@ -132,6 +149,7 @@ static enum apm_err query_status(void *state, struct span args, struct buf *ret_
     buf_text(ret_body, ",\"share_full\":");
     buf_json_string(ret_body, log_text(author_beyond_share(&entropy->replicator.exchange.feeds)));
     put_full_shares(entropy, ret_body);
+    put_lasting_shares(entropy, ret_body);
     const struct worker_delays delays = worker_link_delays(&entropy->link);
     buf_printf(ret_body, ",\"merge_lag_ms\":%llu,\"anchor_overdue_ms\":%llu",
                (unsigned long long)delays.merge_lag_ms,

@@ -21,9 +21,14 @@ bool shares_is_full(const struct shares *shares, uint32_t validator, enum feed_s
            feed_share_bytes(share, conf_bytes(shares->env->conf, SETTING_author_share));
 }
 
+double shares_fill(const struct shares *shares, uint32_t validator, enum feed_share share)
+{
+    return (double)shares_used(shares, validator, share) /
+           (double)feed_share_bytes(share, conf_bytes(shares->env->conf, SETTING_author_share));
+}
+
 void shares_turn(struct shares *shares, uint64_t now_ms)
 {
-    const uint64_t max = conf_bytes(shares->env->conf, SETTING_author_share);
     uint32_t n_full = 0;
     double fullest = 0;
 
@@ -32,8 +37,7 @@ void shares_turn(struct shares *shares, uint64_t now_ms)
     shares->counted_ms = now_ms;
     for (uint32_t i = 0; i < shares->roster->members.members.n; i++)
         for (enum feed_share share = 0; share < SHARE_END; share++) {
-            const double fill =
-                (double)shares_used(shares, i, share) / (double)feed_share_bytes(share, max);
+            const double fill = shares_fill(shares, i, share);
             fullest = fill > fullest ? fill : fullest;
             n_full += shares_is_full(shares, i, share);
         }

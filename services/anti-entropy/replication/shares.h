@@ -21,6 +21,8 @@ struct shares {
 uint64_t shares_used(const struct shares *shares, uint32_t validator, enum feed_share share);
 /* Is this share of a validator too full for an observation of the largest size? */
 bool shares_is_full(const struct shares *shares, uint32_t validator, enum feed_share share);
+/* The part of this share of a validator that is used, from 0 on. */
+double shares_fill(const struct shares *shares, uint32_t validator, enum feed_share share);
 void shares_turn(struct shares *shares, uint64_t now_ms);
 
 #endif

@@ -5,6 +5,8 @@
 #include "services/cli/cluster/ask.h"
 #include "services/cli/output/output_text.h"
 
+#define SHARE_NOTICED_PERCENT 80u
+
 static void check_stamps(struct doctor *doctor, const json_t *status)
 {
     uint64_t ahead_ms = json_u64(status, "stamped_ahead_ms");
@@ -54,6 +56,18 @@ static void check_delays(struct doctor *doctor, const json_t *status)
     }
 }
 
+static void check_share(struct doctor *doctor, const json_t *status, const char *share)
+{
+    const unsigned long long percent = json_u64(json_object_get(status, "share_percent"), share);
+
+    if (percent < SHARE_NOTICED_PERCENT)
+        return;
+    doctor_report(doctor, FINDING_WARN, "observed",
+                  "a node has used %llu %% of its share for %s, whose history is never dropped",
+                  percent, share);
+    doctor_next(doctor, "raise the setting author_share on every node");
+}
+
 void doctor_observations(struct doctor *doctor)
 {
     const struct question question = {
@@ -66,6 +80,8 @@ void doctor_observations(struct doctor *doctor)
     check_stamps(doctor, status);
     check_forks(doctor, status);
     check_delays(doctor, status);
+    check_share(doctor, status, "evidence");
+    check_share(doctor, status, "governance");
     if (json_flag(status, "healing")) {
         doctor_report(
             doctor, FINDING_WARN, "observed",

@@ -1,6 +1,8 @@
 /* What an operator should act on in time, although the node is healthy. */
 #include "services/consensus/status/status.h"
 
+#include "common/pure/governance/rules.h"
+
 /* The alert Apm2RoomLow has the same threshold. */
 #define FILL_NOTICED 0.8
 
@@ -54,6 +56,48 @@ static void notice_room(const struct authority *authority, enum limit limit, jso
                limit_advise(limit, value, authority_parameters(authority)->rules_version).text);
 }
 
+static void notice_space_room(const struct fill *fill, enum space_room room, bool are_endless,
+                              json_t *notices)
+{
+    static const struct {
+        const char *what, *command;
+    } rooms[SPACE_ROOMS] = {
+        [ROOM_OF_VERSIONS] = {"versions of types", "apm2 schema retire PREFIX"},
+        [ROOM_OF_DEFINITION_BYTES] = {"definitions of types", "apm2 schema retire PREFIX"},
+        [ROOM_OF_NAMES] = {"names of keys", "apm2 key name KEY \"\""},
+    };
+    char text[2 * REASON_BYTES];
+
+    if (fill_ratio(fill) < FILL_NOTICED)
+        return;
+    (void)snprintf(text, sizeof(text), "%s are at %u %% of their room in namespace %.*s%s",
+                   rooms[room].what, (unsigned int)(100 * fill_ratio(fill)), (int)fill->space.size,
+                   fill->space.data,
+                   are_endless ? "" : "; from version 6 of the rules on, only those in use count");
+    notice_add(notices, "room", text,
+               are_endless ? rooms[room].command : "apm2 governance set-parameter rules_version=6");
+}
+
+static void notice_spaces(const struct authority *authority, json_t *notices)
+{
+    const bool are_endless =
+        authority_parameters(authority)->rules_version >= RULES_ENDLESS_VERSIONS;
+    struct fill fills[SPACE_ROOMS];
+    char text[2 * REASON_BYTES];
+    uint32_t n = 0;
+
+    for (; authority_space_fills(authority, n, fills); n++)
+        for (enum space_room room = 0; room < SPACE_ROOMS; room++)
+            notice_space_room(&fills[room], room, are_endless, notices);
+    if (n < FILL_NOTICED * NAMESPACES_MAX)
+        return;
+    (void)snprintf(text, sizeof(text),
+                   "%u of %u namespaces exist, and none can be removed; give new tenants a prefix "
+                   "in an existing one",
+                   n, NAMESPACES_MAX);
+    notice_add(notices, "room", text, "apm2 namespace list");
+}
+
 static void notice_history(const struct pruner *pruner, json_t *notices)
 {
     struct prune_notice found[PRUNE_NOTICES_MAX];
@@ -69,6 +113,7 @@ json_t *notices_json(const struct status *status)
 
     for (enum limit limit = 0; limit < LIMITS; limit++)
         notice_room(replica_authority(status->replica), limit, notices);
+    notice_spaces(replica_authority(status->replica), notices);
     saved_add_notice(status, notices);
     notice_history(status->pruner, notices);
     return notices;
