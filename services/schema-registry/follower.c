@@ -171,12 +171,15 @@ static bool take_list(struct follower *follower, const json_t *body)
 
 static bool take_definition(struct follower *follower, const json_t *body)
 {
+    const json_t *found = json_object_get(body, "definitions");
     struct schema_row row;
 
     if (!schema_row_of_version(space_now(follower), json_array_get(follower->versions, 0), &row))
         return false;
-    uint8_t *bytes =
-        schema_row_take_definition(&row, json_array_get(json_object_get(body, "definitions"), 0));
+    /* It was dropped since the list. A tenant that keeps causing this must not end every pass. */
+    if (json_is_array(found) && json_array_size(found) == 0)
+        return json_array_remove(follower->versions, 0) == 0;
+    uint8_t *bytes = schema_row_take_definition(&row, json_array_get(found, 0));
     bool is_added =
         bytes != NULL && catalogue_add(follower->catalogue, &row, span_of(bytes, row.size));
 

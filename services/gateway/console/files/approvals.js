@@ -218,6 +218,7 @@ export const approval = {
         section("The whole request", parts.json(found.request)),
         ballot(found, () => recapOf(found), state),
         section("Approvers", approversOf(found)),
+        found.approvers_missing && parts.note("The version that listed the voters was dropped."),
         found.reasons_missing && parts.note("The reasons of some votes could not be read."),
         section("Commands", requestActions(found)),
       ],
