@@ -105,6 +105,8 @@ struct span company_of_key(const struct key *key);
 struct span company_of_private_name(struct span name);
 /* Fits a drawn grant or rotation to the run's members, and to the signer. */
 struct wire_event draw_adapt_to_members(struct draw *draw, struct wire_event event);
+/* T0 gives a member's capability to another key, or revokes a worker's. */
+struct wire_event draw_loss_of(struct draw *draw, const struct model_capability *held);
 /* For a bundle whose signer was drawn as T0. It is mostly right. */
 struct wire_event draw_root_approval(struct draw *draw, struct payload_RootActsApproved asked);
 

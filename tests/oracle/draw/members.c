@@ -171,3 +171,17 @@ struct wire_event draw_assignment_to_member(struct draw *draw)
     }
     return draw_encode(draw, EVENT_MemberAssigned, &(union event_payload){.MemberAssigned = asked});
 }
+
+struct wire_event draw_loss_of(struct draw *draw, const struct model_capability *held)
+{
+    const struct key any = draw_key(draw);
+
+    draw->signer = joint_root_key;
+    if (held->depth != 1 || !key_is_numbered(&held->subject) || held->id.data[0] != '@')
+        return draw_encode(draw, EVENT_CapabilityRevoked,
+                           &(union event_payload){.CapabilityRevoked.capability_id = held->id});
+    return draw_encode(
+        draw, EVENT_MemberAssigned,
+        &(union event_payload){
+            .MemberAssigned = {held->id, held->member, colleague_of(&held->subject, &any)}});
+}

@@ -212,8 +212,9 @@ struct wire_event draw_seat(struct draw *draw)
 
 /* ---- steps ---- */
 
-/* Mostly one that starts from the state, and preferably a vote. */
-static uint32_t draw_rule(struct draw *draw, const struct definition *definition, uint32_t from)
+/* Mostly one that starts from the state, and preferably a vote or else the creator's. */
+static uint32_t draw_rule(struct draw *draw, const struct definition *definition, uint32_t from,
+                          bool prefers_creator)
 {
     const bool is_careless = draw_oddity(draw), prefers_vote = !draw_one_in(draw, 3);
     uint64_t best = 0;
@@ -222,6 +223,8 @@ static uint32_t draw_rule(struct draw *draw, const struct definition *definition
     for (uint32_t i = 0; i < definition_n_steps(definition); i++) {
         const struct definition_step rule = definition_step(definition, i);
         const bool starts = (rule.from >> from & 1) != 0;
+        if (prefers_creator && rule.is_creator_only && starts)
+            return i;
         if (prefers_vote && rule.needs_approval && (starts || rule.only_target == from))
             return i;
         if ((starts || is_careless) && draw_beats(draw, rule.name, &best))
@@ -267,7 +270,9 @@ static struct span draw_envelope(struct draw *draw, const struct model_version *
     const struct object_fact now =
         object != NULL ? object->fact : (struct object_fact){.typed.state = span_of_text("none")};
     const uint32_t from = definition_find_state(definition, now.typed.state),
-                   step = draw_rule(draw, definition, from);
+                   step =
+                       draw_rule(draw, definition, from,
+                                 object != NULL && object->member.size > 0 && draw->seed % 2 == 0);
     const struct definition_step rule = definition_step(definition, step);
     const struct key approver = draw_approver(draw, type);
     const struct key creator = object != NULL && !draw_one_in(draw, 6)
@@ -314,6 +319,21 @@ static struct span draw_derived_id(struct draw *draw, struct span prefix,
     return text_of("%s%s", prefix.data, name);
 }
 
+/* One with which the creator of a member's object could take its steps; NULL: there is none. */
+static const struct model_capability *pick_capability_of_creator(struct draw *draw,
+                                                                 struct span name)
+{
+    const struct model_object *object = model_object(draw->model, draw->space, name);
+    const struct model_capability *held;
+
+    if (object == NULL || object->member.size == 0)
+        return NULL;
+    const struct key creator = model_creator(draw->model, object);
+    PICK(held, draw, capabilities, it->id,
+         it->state == ROW_LIVE && key_eq(&it->subject, &creator) && span_begins(name, it->prefix));
+    return held;
+}
+
 struct wire_event draw_step(struct draw *draw)
 {
     static uint8_t bytes[EVENT_ENCODED_MAX];
@@ -322,6 +342,9 @@ struct wire_event draw_step(struct draw *draw)
     const struct model_version *type = model_type(draw->model, draw->space, asked.resource);
     struct wire_event event = {.type = span_of_text("x.Made"), .schema = draw_digest(draw, type)};
 
+    const struct model_capability *of_creator = pick_capability_of_creator(draw, asked.resource);
+    if (of_creator != NULL && draw_one_in(draw, 4))
+        return draw_loss_of(draw, of_creator);
     if (type != NULL)
         event.type = draw_envelope(draw, type, &asked);
     else if (!draw_one_in(draw, 4))

@@ -108,6 +108,8 @@ START_TEST(older_objects_get_their_members_with_rules_6)
         BOOK(n % 2 == 0 ? ACME : BOLT, name);
     }
     EXPECT(world_do(world, ACME, ROTATE(OTHER)), APPLIED);
+    EXPECT(root_does(world, GRANT("@core:all", NEXT)), APPLIED);
+    (void)world_apply(world);
     expect_member(world, "s/0", "");
 
     /* The walk is cut into slices, and ends before the block's first bundle. */

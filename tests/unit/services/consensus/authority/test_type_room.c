@@ -1,12 +1,12 @@
-/* Rules 6: old versions of types and the names of former keys give way to new ones. The numbers are
- * those of docs/execution.md. */
+/* Rules 6: old versions of types give way to new ones. The numbers are those of the manual. */
 #include "services/consensus/authority/object/object.h"
 #include "services/consensus/authority/object/typed.h"
 #include "services/consensus/authority/query/fill.h"
+#include "services/consensus/authority/type/type_room.h"
 #include "tests/support/joint_rig.h"
 #include "tests/support/object_mirror.h"
 
-enum { OWNER = 0, APPROVER = 2, TENANT, RIVAL, STRANGER = 99 };
+enum { OWNER = 0, APPROVER = 2, TENANT, RIVAL };
 
 #define RETIRED "'retired':true,"
 #define LARGE 40000
@@ -143,8 +143,6 @@ static const char *restart(struct world *world)
 
 #define RESTART(world) ck_assert_str_eq(restart(world), "")
 
-/* ---- versions ---- */
-
 START_TEST(a_type_changes_without_end_and_its_objects_and_programs_go_on)
 {
     struct world *world = world_of_tenants(RULES_ENDLESS_VERSIONS);
@@ -169,6 +167,7 @@ START_TEST(a_type_changes_without_end_and_its_objects_and_programs_go_on)
     const size_t each =
         definition_size(world->authority->types->shelves[0].versions[0]->definition);
     ck_assert_uint_le(pool->definitions.n_used, type_pool_need(513, each));
+    ck_assert_uint_lt(pool->n_gaps, 513 / 3);
     ck_assert_uint_le(pool->entries.n_used,
                       513 * sizeof(struct type_version) + sizeof(struct type));
     if (_i == 1)
@@ -282,13 +281,20 @@ END_TEST
 
 START_TEST(a_member_is_one_tenant_with_all_its_grants)
 {
-    struct world *world = consortium();
+    n_validators = 4;
+    struct world *world = world_new();
 
+    world->rules = (uint64_t)_i;
+    hand_over(world, "root-a");
+    hand_over(world, "root-b");
+    EXPECT(root_does(world, GRANT("@acme:all", ACME)), APPLIED);
+    EXPECT(root_does(world, GRANT("@bolt:all", BOLT)), APPLIED);
     for (unsigned int n = 0; n < 128; n++)
         EXPECT(define(world, ACME, named("t/", n), plain(0)), APPLIED);
     EXPECT(root_does(world, GRANT("@acme:more", NEXT)), APPLIED);
-    EXPECT(define(world, NEXT, "more/", plain(0)), SCHEMA_FULL);
-    EXPECT(define(world, BOLT, "more/", plain(0)), APPLIED);
+    ck_assert_int_eq(define(world, NEXT, "more/", plain(0)),
+                     _i == 5 ? OUTCOME_APPLIED : OUTCOME_SCHEMA_FULL);
+    EXPECT(define(world, BOLT, "bolt/", plain(0)), APPLIED);
 }
 END_TEST
 
@@ -391,6 +397,38 @@ START_TEST(the_votes_under_a_dropped_version_count_no_longer)
 }
 END_TEST
 
+/* The first version of the second policy gets the memory and the number of the dropped one. */
+START_TEST(votes_never_pass_to_a_version_of_another_type)
+{
+    struct world *world = world_of_tenants(RULES_ENDLESS_VERSIONS);
+
+    for (unsigned int i = 1; i == 1 || kept(world, "p/", 1); i++) {
+        change_policy(world, TENANT, LARGE);
+        approve(world, named("p/", i));
+    }
+    EXPECT(define(world, TENANT, "q/", policy(1, 6)), APPLIED);
+    EXPECT(STEP(world, OWNER, "a.Used", "p/1/"), STEP_WRONG_STATE);
+}
+END_TEST
+
+START_TEST(a_drop_enters_the_root)
+{
+    struct world *world = world_of_tenants(RULES_ENDLESS_VERSIONS);
+    struct authority *state = (struct authority *)(uintptr_t)world->authority;
+    const struct hash entry = entry_key("apm2/type-dropped/1", text("kernel"), text("a/"));
+
+    churn(world, OWNER, "a/", 512, 6);
+    const struct type_plan plan = {.prefix = text("b/"),
+                                   .definition = state->types->shelves[0].versions[0]->definition};
+    ck_assert_ptr_nonnull(type_add(state, &plan));
+    type_room_restore(state, 0);
+    /* The entry's key, the size of its value in two bytes, and the version's number. */
+    ck_assert_uint_eq(state->changes.size, sizeof(entry) + 3);
+    ck_assert_mem_eq(state->changes.bytes, &entry, sizeof(entry));
+    ck_assert_uint_eq(state->changes.bytes[sizeof(entry) + 2], 1);
+}
+END_TEST
+
 START_TEST(a_watch_learns_a_version_that_its_record_cannot_hold)
 {
     struct world *world = world_of_tenants(RULES_ENDLESS_VERSIONS);
@@ -450,37 +488,6 @@ START_TEST(a_saved_state_has_its_versions_in_order)
 }
 END_TEST
 
-/* ---- names ---- */
-
-static struct key former_key(unsigned int n)
-{
-    return (struct key){{0xf0, (uint8_t)n, (uint8_t)(n >> 8)}};
-}
-
-static enum outcome name(struct world *world, unsigned int actor, struct key key, const char *given)
-{
-    return world_do(world, actor, EVENT(KeyNamed, key, text(given)));
-}
-
-static enum outcome hire(struct world *world, unsigned int actor, unsigned int n)
-{
-    EXPECT(world_do(world, actor,
-                    EVENT(CapabilityGranted, text(named("w", n)), former_key(n),
-                          .rights = {1, {text("lease/issue")}})),
-           APPLIED);
-    return name(world, actor, former_key(n), "Worker");
-}
-
-static bool has_name(const struct world *world, struct key key)
-{
-    struct key_name_view view;
-
-    for (uint32_t i = 0; authority_key_name_at(world->authority, text("kernel"), i, &view); i++)
-        if (key_eq(&view.key, &key))
-            return true;
-    return false;
-}
-
 static uint32_t load_of(const struct world *world, enum space_room room)
 {
     struct fill fills[SPACE_ROOMS];
@@ -489,67 +496,6 @@ static uint32_t load_of(const struct world *world, enum space_room room)
     ck_assert_uint_eq(fills[room].max, ((uint32_t[]){256, 1024 * 1024, 1024})[room]);
     return fills[room].n;
 }
-
-static struct world *world_of_workers(uint64_t rules)
-{
-    struct authority_limits limits = world_new()->genesis.limits;
-
-    limits.actors = limits.capabilities = limits.actors_reserved = limits.capabilities_reserved =
-        8192;
-    struct world *world = world_with(limits);
-    world->rules = rules;
-    EXPECT(do_grant(world, OWNER, "tenant", TENANT, "*/*"), APPLIED);
-    return world;
-}
-
-START_TEST(the_oldest_name_of_a_former_key_gives_way)
-{
-    struct world *world = world_of_workers((uint64_t)_i);
-
-    EXPECT(name(world, OWNER, actor_key(STRANGER), "Removed"), APPLIED);
-    EXPECT(name(world, OWNER, actor_key(TENANT), "Tenant"), APPLIED);
-    EXPECT(world_do(world, TENANT, ROTATE(RIVAL)), APPLIED);
-    for (unsigned int n = 0; n < 1022; n++)
-        EXPECT(name(world, OWNER, former_key(n), "Former"), APPLIED);
-    EXPECT(name(world, OWNER, actor_key(STRANGER), ""), APPLIED);
-    EXPECT(name(world, OWNER, former_key(1022), "Former"), APPLIED);
-    EXPECT(name(world, OWNER, former_key(0), "Renamed"), APPLIED);
-    ck_assert_uint_eq(load_of(world, ROOM_OF_NAMES), _i == 5 ? 1024 : 1);
-    if (_i == 5) {
-        EXPECT(name(world, OWNER, former_key(2000), "New"), NAMES_FULL);
-        return;
-    }
-    EXPECT(name(world, OWNER, former_key(2000), "New"), APPLIED);
-    ck_assert(!has_name(world, former_key(0)) && has_name(world, former_key(1)));
-    EXPECT(hire(world, RIVAL, 2001), APPLIED); /* which has to leave one free */
-    ck_assert(!has_name(world, former_key(2)) && has_name(world, former_key(3)));
-    ck_assert(has_name(world, actor_key(TENANT)) && has_name(world, former_key(1021)) &&
-              has_name(world, former_key(2000)) && has_name(world, former_key(2001)));
-    RESTART(world);
-}
-END_TEST
-
-START_TEST(a_tenant_forgets_its_own_names_first_and_none_in_use)
-{
-    struct world *world = world_of_workers(RULES_ENDLESS_VERSIONS);
-
-    EXPECT(name(world, OWNER, former_key(3000), "Former"), APPLIED);
-    EXPECT(name(world, OWNER, former_key(3001), "Former"), APPLIED);
-    for (unsigned int n = 0; n < 511; n++)
-        EXPECT(hire(world, TENANT, n), APPLIED);
-    ck_assert_uint_eq(load_of(world, ROOM_OF_NAMES), 1022);
-    EXPECT(do_revoke(world, TENANT, "w7/"), APPLIED);
-    EXPECT(hire(world, TENANT, 511), APPLIED);
-    ck_assert(!has_name(world, former_key(7)) && has_name(world, former_key(3000)));
-
-    EXPECT(name(world, OWNER, actor_key(TENANT), "Tenant"), APPLIED);
-    EXPECT(hire(world, TENANT, 512), NAMES_FULL);
-    ck_assert(has_name(world, former_key(3000)) && has_name(world, former_key(3001)));
-    EXPECT(name(world, OWNER, actor_key(TENANT), ""), APPLIED);
-    EXPECT(name(world, TENANT, former_key(512), "Worker"), APPLIED);
-    ck_assert(!has_name(world, former_key(3000)) && !has_name(world, former_key(3001)));
-}
-END_TEST
 
 START_TEST(the_fill_is_that_of_the_tenant_nearest_to_its_end)
 {
@@ -574,14 +520,14 @@ UNIT_MAIN("type_room", NULL, worlds_end, {
     tcase_add_test(tc, the_newest_version_of_a_type_is_its_last_to_go);
     tcase_add_test(tc, a_full_namespace_still_replaces_its_types);
     tcase_add_test(tc, only_a_larger_version_needs_bytes);
-    tcase_add_test(tc, a_member_is_one_tenant_with_all_its_grants);
+    tcase_add_loop_test(tc, a_member_is_one_tenant_with_all_its_grants, 5, 7);
     tcase_add_test(tc, the_largest_history_gives_way);
     tcase_add_loop_test(tc, a_version_with_votes_outlasts_the_others, 0, 2);
     tcase_add_test(tc, votes_keep_a_version_only_within_half_of_the_shelf);
     tcase_add_loop_test(tc, the_votes_under_a_dropped_version_count_no_longer, 0, 2);
+    tcase_add_test(tc, votes_never_pass_to_a_version_of_another_type);
+    tcase_add_test(tc, a_drop_enters_the_root);
     tcase_add_test(tc, a_watch_learns_a_version_that_its_record_cannot_hold);
     tcase_add_test(tc, a_saved_state_has_its_versions_in_order);
-    tcase_add_loop_test(tc, the_oldest_name_of_a_former_key_gives_way, 5, 7);
-    tcase_add_test(tc, a_tenant_forgets_its_own_names_first_and_none_in_use);
     tcase_add_loop_test(tc, the_fill_is_that_of_the_tenant_nearest_to_its_end, 5, 7);
 })
