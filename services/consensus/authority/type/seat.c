@@ -149,10 +149,13 @@ static struct approver_seat seat_on(const struct authority *authority, const str
                                   capability->number, 0};
 }
 
-/* The policy's own capability is best, and then the one with the longest prefix. */
+/* The policy's own capability is best, even if an amendment has widened it. After it comes the one
+ * with the longest prefix. */
 static uint32_t rank_of(const struct authority *authority, const struct approver_seat *seat)
 {
-    return seat->kind + (seat->kind >= SEAT_OF_CAPABILITY
+    if (seat->kind == SEAT_OF_POLICY)
+        return UINT32_MAX;
+    return seat->kind + (seat->kind == SEAT_OF_CAPABILITY
                              ? authority->capabilities[seat->slot].prefix_size
                              : 0u);
 }

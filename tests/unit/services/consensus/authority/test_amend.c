@@ -2,6 +2,7 @@
  * common cases; these are the limits and the states that random events do not reach. */
 #include "common/pure/event/cost.h"
 #include "common/pure/event/lease_id.h"
+#include "common/pure/schema/policy_capability.h"
 #include "tests/support/joint_rig.h"
 
 enum { OPERATOR = 0, LEAD = 10, HAND, FIRST_OF_CROWD = 20 };
@@ -249,6 +250,38 @@ START_TEST(the_acts_of_t0_follow_rotations)
 }
 END_TEST
 
+START_TEST(a_widened_capability_of_a_policy_keeps_its_vote)
+{
+    struct world *world = world_new();
+    const struct key approver = actor_key(HAND);
+    const struct policy_capability_id own =
+        policy_capability_id(POLICY_APPROVER_ROLE, &approver, text("pay/out/"));
+    const struct event_list vote = {1, {text(POLICY_APPROVER_RIGHT)}};
+    struct standing_view standing;
+    char definition[512], hex[65];
+
+    hex_encode(approver.b, sizeof(approver.b), hex);
+    (void)snprintf(
+        definition, sizeof(definition),
+        "{'type':'a','approvers':{'need':1,'keys':['%s']},'states':{'yes':{},"
+        "'open':{'lapse':{'after_ms':1000,'to':'none'}}},'steps':{'a.Asked':{'to':'open'},"
+        "'a.Vote':{'from':'open','to':'yes','approval':{'denied':'none'}}}}",
+        hex);
+    EXPECT(do_register(world, OPERATOR, "pay/out/", definition), APPLIED);
+    EXPECT(world_do(world, OPERATOR,
+                    EVENT(CapabilityGranted, text(own.text), approver, vote,
+                          .resource_prefix = text("pay/out/"))),
+           APPLIED);
+    EXPECT(world_do(world, OPERATOR, AMEND(own.text, .resource_prefix = text("p"))), APPLIED);
+    EXPECT(world_do(world, OPERATOR,
+                    EVENT(CapabilityGranted, text("other"), approver, vote,
+                          .resource_prefix = text("pay/"))),
+           APPLIED);
+    ck_assert(authority_standing(world->authority, text("kernel"), 0, &standing) &&
+              span_eq(standing.approvers[0].capability, text(own.text)));
+}
+END_TEST
+
 UNIT_MAIN("amend", NULL, worlds_end, {
     tcase_add_test(tc, a_descendant_does_not_get_back_what_it_has_lost);
     tcase_add_loop_test(tc, the_state_root_covers_each_term, 0, 5);
@@ -260,4 +293,5 @@ UNIT_MAIN("amend", NULL, worlds_end, {
     tcase_add_loop_test(tc, a_member_cannot_block_an_amendment_with_descendants, 0, 2);
     tcase_add_test(tc, only_t0_amends_a_members_grant_and_nothing_below_it);
     tcase_add_test(tc, the_acts_of_t0_follow_rotations);
+    tcase_add_test(tc, a_widened_capability_of_a_policy_keeps_its_vote);
 })
