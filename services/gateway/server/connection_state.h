@@ -70,8 +70,8 @@ struct connection {
     struct http2 *http2;         /* NULL unless it speaks gRPC */
     struct tls *tls;             /* NULL: plain */
     gnutls_session_t tls_session;
-    struct list_link in_due; /* only for gRPC */
-    struct retries retries;  /* likewise */
+    struct list_link in_due;   /* only for gRPC */
+    struct retries retries[2]; /* likewise; of calls with one message, and of streams */
     struct handshake handshake;
     struct hash fingerprint;       /* of the client's certificate */
     uint64_t certificate_ends_ms;  /* 0: not looked at yet */

@@ -117,6 +117,11 @@ bool exchange_has_loaded(const struct exchange *exchange)
     return exchange->server->has_loaded;
 }
 
+bool exchange_is_stopping(const struct exchange *exchange)
+{
+    return exchange->server->is_draining;
+}
+
 bool exchange_is_ready(const struct exchange *exchange)
 {
     return exchange->server->probe.is_ok;
@@ -127,10 +132,17 @@ struct apm2_cluster *exchange_cluster(const struct exchange *exchange)
     return exchange->server->cluster;
 }
 
+/* A stream has no deadline by which to tell a retry from a new call. A wrong conclusion about
+ * streams must not hold up the other calls. */
+static struct retries *retries_of(const struct exchange *exchange)
+{
+    return &exchange->connection->retries[(exchange->route->flags & ROUTE_STREAMED) != 0];
+}
+
 void exchange_note_attempt(struct exchange *exchange, uint64_t digest)
 {
     if (exchange_is_grpc(exchange))
-        retries_note_arrival(&exchange->connection->retries,
+        retries_note_arrival(retries_of(exchange),
                              (struct retried_call){digest, exchange->client_deadline_ms},
                              clock_mono_ms());
 }
@@ -139,12 +151,12 @@ void exchange_note_sent_away(struct exchange *exchange, uint64_t digest)
 {
     exchange->is_sent_away = true;
     if (exchange_is_grpc(exchange))
-        retries_note_refusal(&exchange->connection->retries,
+        retries_note_refusal(retries_of(exchange),
                              (struct retried_call){digest, exchange->client_deadline_ms},
                              clock_mono_ms());
 }
 
 bool exchange_client_is_stuck(const struct exchange *exchange)
 {
-    return retries_is_stuck(&exchange->connection->retries, clock_mono_ms());
+    return retries_is_stuck(retries_of(exchange), clock_mono_ms());
 }

@@ -70,6 +70,7 @@ bool exchange_is_ready(const struct exchange *exchange);
 bool exchange_lacks_quorum(const struct exchange *exchange);
 /* The other half of /readyz: all APIs have loaded what they need at the start. */
 bool exchange_has_loaded(const struct exchange *exchange);
+bool exchange_is_stopping(const struct exchange *exchange);
 /* The version of the rules in force a few seconds ago. UINT64_MAX: it is not known yet. */
 uint64_t exchange_rules(const struct exchange *exchange);
 /* Of genesis, for the chain's id and for checking proofs. */

@@ -3,7 +3,7 @@
  *
  * Pure. A client that was sent away and has another gateway repeats its call there. One that has
  * none brings the same call back, again and again. One call at a time is followed, and what it
- * shows holds for all calls of the connection.
+ * shows holds for the connection's other calls too.
  */
 #ifndef APM2_GATEWAY_RETRIES_H
 #define APM2_GATEWAY_RETRIES_H
@@ -11,8 +11,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A balancer can pick the same gateway several times in a row, but not this often and this long. */
-#define RETRIES_MIN 8u
+/* The balancer of a busy client picks one of two gateways as if by chance. One call in a million
+ * meets the same one so often. */
+#define RETRIES_MIN 20u
 #define RETRIES_MIN_MS 250u
 /* jetcd pauses for 500 ms before it repeats a call. */
 #define RETRIES_PAUSE_MAX_MS 700u

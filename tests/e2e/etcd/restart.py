@@ -1,6 +1,6 @@
 """Two gateways, set up as the manual says, of which one or both are loading.
 
-No test measures a time. An answer counts as prompt if /readyz still fails after it.
+No test measures a time. An answer counts as prompt if the gateway is still loading after it.
 """
 
 import concurrent.futures
@@ -8,6 +8,7 @@ import contextlib
 import json
 import os
 import pathlib
+import select
 import signal
 import subprocess
 import time
@@ -137,6 +138,12 @@ class Restart(unittest.TestCase):
         lines = ["PUT", *(text for value in values for text in (self.key, value))]
         self.assertEqual([watch.stdout.readline().strip() for _ in lines], lines)
 
+    def assert_still_loading(self):
+        """/readyz would also fail for the other callers' mirrors."""
+        read = {"request_range": {"key": b64(self.key), "revision": self.old}}
+        with contextlib.closing(Client(FIRST.url)) as client:
+            self.assertEqual(client.send("kv/txn", {"success": [read]})[0], 503)
+
     def go_calls(self, urls):
         """Each needs the history. The client repeats a transaction only after one error."""
         read = f"get {self.key} --rev {self.old}"
@@ -156,7 +163,7 @@ class Restart(unittest.TestCase):
     def test_go_client_goes_to_the_ready_gateway(self):
         FIRST.start()
         together(self.go_calls(URLS) * N_CLIENTS)
-        self.assertFalse(FIRST.has_loaded())
+        self.assert_still_loading()
 
     def test_go_client_with_one_endpoint_waits(self):
         lease = SECOND.call("lease/grant", TTL=600)["ID"]
@@ -166,9 +173,18 @@ class Restart(unittest.TestCase):
             self.assertEqual(FIRST.call("lease/keepalive", ID=lease)["result"]["TTL"], "600")
             FIRST.call("kv/put", key=b64("lone"), value=b64("1"), lease=lease)
             self.assertEqual(run(etcdctl(URLS[:1], "get", "lone")), "lone\n1\n")
-            self.assertFalse(FIRST.has_loaded())
+            self.assert_still_loading()
 
         together([everyday_work, *self.go_calls(URLS[:1])])
+
+    def test_waiting_calls_outlast_their_gateway(self):
+        FIRST.start()
+
+        def restart():
+            time.sleep(1.5)  # the clients have shown that they know no other gateway
+            FIRST.start()
+
+        together([restart, *self.go_calls(URLS[:1])])
 
     def test_running_clients_outlast_both_gateways(self):
         FIRST.start()
@@ -198,7 +214,6 @@ class Restart(unittest.TestCase):
         requests.append(("watch", {"create_request": watch}))
         together([lambda k=k, r=r: refused(k, *r) for k in (Client, GrpcClient) for r in requests])
         self.assertNotRegex(FIRST.get("/metrics")[1], r'status="server_error"[^}]*} [1-9]')
-        self.assertFalse(FIRST.has_loaded())
 
     def test_lone_gateway_reads_pages_from_the_validators(self):
         names = [f"page/{i:03}" for i in range(100)]
@@ -218,7 +233,7 @@ class Restart(unittest.TestCase):
             self.assertEqual(answer.get("more", False), first < 90)
 
         together([lambda: page(0), lambda: page(90)])
-        self.assertFalse(FIRST.has_loaded())
+        self.assertEqual(select.select([watch.socket], [], [], 0.1)[0], [])
         self.assertEqual(unb64(watch.next()["events"][0]["prev_kv"]["value"]), b"old")
 
     def test_mirror_is_lost_while_the_gateway_runs(self):

@@ -10,6 +10,7 @@
 
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
+#include "common/pure/base/hash.h"
 #include "common/pure/base/must.h"
 #include "services/gateway/etcd/calls/etcd_handlers.h"
 #include "services/gateway/etcd/request/etcd_redirect.h"
@@ -189,13 +190,15 @@ static void on_ticked(void *state, const struct etcd_error *error)
 
 static void read_wishes(void *state);
 
-/* A client resumes a watch at another revision, so only the range identifies it. */
 static struct etcd_redirect begin_redirect(const struct etcd_watcher *watcher)
 {
     const struct etcd_range *range = &watcher->feed.range;
+    const struct span parts[] = {span_of(&watcher->start_revision, sizeof(watcher->start_revision)),
+                                 span_of_text(range->kind != ETCD_RANGE_EMPTY ? range->from : "")};
+    const struct hash identity = hash_tagged("apm2/etcd-watch/1", parts, N_ELEMENTS(parts));
 
     return etcd_redirect_begin(watcher->request, ETCD_REDIRECT_WATCH,
-                               span_of_text(range->kind != ETCD_RANGE_EMPTY ? range->from : ""));
+                               span_of(identity.b, sizeof(identity.b)));
 }
 
 /* Even a watch that the ledger can feed catches up faster from another gateway's mirror. */

@@ -17,7 +17,9 @@
 #define WINDOW_GROWTH 4u
 /* With more gaps, a window reads all changes in the folder that they have in common. */
 #define NAMES_MAX 384u
-#define NAMES_OF_RANGE_MAX 32u
+/* So many watches get a stream each. Those that share one wait for the slowest, so the history of a
+ * range uses no more, and that of a mirror then holds up no client's watch. */
+#define APART_MAX 4u
 /* A put is told with the record that follows its own. */
 #define RECORDS_OF_A_PUT 2u
 
@@ -118,7 +120,10 @@ static bool advance(struct etcd_past *past, struct etcd_follower *follower, uint
     struct apm2_error_detail why;
     enum etcd_pump result = ETCD_PUMP_FAILED;
 
-    if (follower->watch != NULL || etcd_follower_start(follower, past->low, &why))
+    if (follower->watch == NULL && etcd_follower_start(follower, past->low, &why) &&
+        past->n_searches <= APART_MAX)
+        apm2_watch_keep_apart(follower->watch);
+    if (follower->watch != NULL)
         result = etcd_follower_pump_to(follower, goal, &why);
     *ret_has_arrived = result == ETCD_PUMP_ARRIVED;
     if (result == ETCD_PUMP_ARRIVED)
@@ -169,8 +174,7 @@ static void add_common_folder(struct etcd_past *past, const char *first, const c
 static bool open_window(struct etcd_past *past)
 {
     const size_t n_gaps = etcd_store_mark_gaps(&past->replay.store);
-    const bool is_by_name =
-        n_gaps <= (past->mirror->range != NULL ? NAMES_OF_RANGE_MAX : NAMES_MAX);
+    const bool is_by_name = n_gaps <= (past->mirror->range != NULL ? APART_MAX : NAMES_MAX);
     const char *first = "", *last = "";
 
     if (n_gaps == 0)

@@ -33,7 +33,8 @@ struct etcd_memory {
     uint64_t revision;
     uint32_t n_large; /* requests under way that may read much */
     uint32_t n_rewinds;
-    uint64_t too_old_to_rewind; /* the newest revision at which a rewind has given up */
+    uint64_t failed_rewind,
+        failed_rewind_ms; /* the revision of the last one that gave up, and when */
     struct etcd_feeds feeds;
     void *renewals;         /* a tree of tsearch; see etcd_keep_alive.c */
     size_t n_refused_bytes; /* of the write that has raised NOSPACE; 0: none has */

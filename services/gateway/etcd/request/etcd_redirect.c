@@ -34,6 +34,8 @@ bool etcd_redirect_is_due(const struct etcd_request *request, const struct etcd_
 
     if (!etcd_redirect_is_possible(request))
         return false;
+    if (exchange_is_stopping(request->exchange))
+        return true;
     if (!etcd_redirect_is_invisible(request))
         return !is_stuck && now_ms >= request->memory->mirror.expected_ms;
     return !is_stuck || now_ms >= redirect->since_ms + (redirect->kind == ETCD_REDIRECT_WATCH

@@ -20,7 +20,7 @@
 /* How long a request of the Go client waits once it has come back. Its 100 attempts have to outlast
  * a load. It resumes a watch any number of times. */
 #define ETCD_REDIRECT_CALL_MS 4000u
-#define ETCD_REDIRECT_WATCH_MS 500u
+#define ETCD_REDIRECT_WATCH_MS 250u
 
 enum etcd_redirect_kind { ETCD_REDIRECT_RANGE, ETCD_REDIRECT_OTHER_CALL, ETCD_REDIRECT_WATCH };
 

@@ -45,7 +45,7 @@ static bool is_redirect_due(struct etcd_detour *detour)
         return false;
     begin_redirect(detour);
     return etcd_redirect_is_due(request, &detour->redirect) &&
-           (etcd_redirect_is_invisible(request) || detour->rewind.phase == ETCD_REWIND_FAILED ||
+           (etcd_redirect_is_invisible(request) || etcd_rewind_is_hopeless(&detour->rewind) ||
             clock_mono_ms() >= exchange_arrived_ms(request->exchange) + ETCD_REWIND_PATIENCE_MS);
 }
 

@@ -2,8 +2,11 @@
 
 #include <stdio.h>
 
+#include "common/platform/os/clock.h"
+
 /* Keys that were created since the revision take places in the present list. */
 #define SPARE_KEYS 64u
+#define PAUSE_MS 3000u
 
 static uint64_t revision_of(const struct etcd_rewind *rewind)
 {
@@ -27,10 +30,20 @@ void etcd_rewind_give_up(struct etcd_rewind *rewind)
 {
     struct etcd_memory *memory = rewind->reads->request->memory;
 
-    if (rewind->has_listed && revision_of(rewind) < rewind->present.revision &&
-        revision_of(rewind) > memory->too_old_to_rewind)
-        memory->too_old_to_rewind = revision_of(rewind);
+    if (rewind->phase == ETCD_REWIND_BUSY && rewind->has_listed) {
+        memory->failed_rewind = revision_of(rewind);
+        memory->failed_rewind_ms = clock_mono_ms();
+    }
     etcd_rewind_stop(rewind);
+}
+
+bool etcd_rewind_is_hopeless(const struct etcd_rewind *rewind)
+{
+    const struct etcd_memory *memory = rewind->reads->request->memory;
+
+    return rewind->phase == ETCD_REWIND_FAILED ||
+           (rewind->phase == ETCD_REWIND_IDLE && revision_of(rewind) <= memory->failed_rewind &&
+            clock_mono_ms() < memory->failed_rewind_ms + PAUSE_MS);
 }
 
 static void turn(void *state)
@@ -101,10 +114,8 @@ void etcd_rewind_start(struct etcd_rewind *rewind)
     const struct etcd_get *get = &rewind->get->get;
     struct apm2_selection selection = etcd_reads_select(&rewind->get->range);
 
-    if (rewind->phase == ETCD_REWIND_IDLE &&
-        revision_of(rewind) <= request->memory->too_old_to_rewind)
-        rewind->phase = ETCD_REWIND_FAILED;
-    if (rewind->phase != ETCD_REWIND_IDLE || request->memory->n_rewinds == ETCD_REWINDS_MAX)
+    if (rewind->phase != ETCD_REWIND_IDLE || etcd_rewind_is_hopeless(rewind) ||
+        request->memory->n_rewinds == ETCD_REWINDS_MAX)
         return;
     request->memory->n_rewinds++;
     rewind->phase = ETCD_REWIND_BUSY;

@@ -36,13 +36,16 @@ struct etcd_rewind {
     struct etcd_name last; /* that was listed; empty: the list is whole */
 };
 
-/* Does nothing unless it is idle. It stays so while the caller's other rewinds take all places. */
+/* It has failed, or one that went no further back has just given up. */
+bool etcd_rewind_is_hopeless(const struct etcd_rewind *rewind);
+/* Does nothing unless it is idle. It stays so while it is hopeless, and while the caller's other
+ * rewinds take all places. */
 void etcd_rewind_start(struct etcd_rewind *rewind);
 /* It is done. Plans the get, as etcd_reads_plan does. False: it has failed after all. */
 bool etcd_rewind_plan(struct etcd_rewind *rewind);
 /* It counts as failed afterwards. */
 void etcd_rewind_stop(struct etcd_rewind *rewind);
-/* Likewise, and the caller's later reads of this revision or an older one do not try. */
+/* Likewise. For a few seconds, the caller's reads of this revision or an older one do not try. */
 void etcd_rewind_give_up(struct etcd_rewind *rewind);
 
 #endif

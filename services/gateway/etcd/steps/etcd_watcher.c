@@ -13,6 +13,7 @@ struct etcd_watcher *etcd_watcher_new(struct etcd_request *request, const Etcd__
     struct etcd_parser parser = {.arena = &watcher->arena, .prefix = request->parser.prefix};
     watcher->request = request;
     watcher->id = asked->watch_id;
+    watcher->start_revision = asked->start_revision;
     watcher->wants_progress = asked->progress_notify;
     watcher->takes_fragments = asked->fragment && exchange_is_grpc(request->exchange);
     for (size_t i = 0; i < asked->n_filters; i++) {

@@ -12,6 +12,7 @@ struct etcd_watcher {
     struct list_link link;
     struct list_link in_blocked; /* while it waits for room in its stream */
     struct etcd_request *request;
+    int64_t start_revision; /* as the client has named it */
     bool drops_puts, drops_deletes, wants_progress, takes_fragments;
     bool has_ended;      /* it waits to be cancelled */
     bool has_run;        /* it has not waited for the mirror from its start on */

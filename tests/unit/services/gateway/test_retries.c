@@ -14,10 +14,10 @@ struct habit {
 };
 
 static const struct habit habits[] = {
-    {12, 25, 0, false, true},   /* the Go client with one endpoint */
-    {9, 500, 0, false, true},   /* a watch of jetcd with one endpoint */
-    {6, 500, 0, false, false},  /* bad luck with a balancer */
-    {20, 1, 0, false, false},   /* likewise */
+    {22, 25, 0, false, true},   /* the Go client with one endpoint */
+    {22, 500, 0, false, true},  /* a watch of jetcd with one endpoint */
+    {15, 500, 0, false, false}, /* bad luck with a balancer */
+    {30, 1, 0, false, false},   /* likewise */
     {500, 5, 1, false, false},  /* a long list, whose pages another gateway answers */
     {500, 5, 0, true, false},   /* a program that polls one page */
     {50, 1000, 0, false, false} /* one that asks now and then */
@@ -58,7 +58,7 @@ START_TEST(other_calls_do_not_hide_the_one_that_comes_back)
             retries_note_refusal(&retries, (struct retried_call){digest, 0}, now_ms);
         }
     }
-    ck_assert_uint_le(now_ms, START_MS + 300);
+    ck_assert_uint_le(now_ms, START_MS + 550);
 }
 END_TEST
 
