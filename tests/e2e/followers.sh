@@ -47,12 +47,16 @@ followers_start() {
         new_host "$name"
     done
     : >wake
+    install -m 600 "$APM2_KEY" copy.pem
     follow single "$APM2_BIN" --cluster single/genesis.json --node "$1" lease watch --prefix seen/
     for name in watch write idle; do
         follow "$name" /usr/bin/python3 -m follower "$name" "$name/genesis.json"
     done
     bearer=(-H "Authorization: Bearer $(caller_add follower)")
     gateway_start gateway.run "$gateway_host" --genesis "$WORK/gateway/genesis.json"
+    follow etcd curl -sN --noproxy '*' "${bearer[@]}" -d '{"create_request":{"key":"aw=="}}' \
+        "http://$gateway_host:2379/v3/watch"
+    wait_until 30 "etcd's watch has begun" has_said etcd created
     wait_until 30 "the idle program has begun" grep -q taken idle.out
     followers_work first
 }
@@ -63,9 +67,9 @@ has_said() {
     grep -q -- "$2" "$1.out" "$1.err"
 }
 
-etcd_put_works() {
+etcd_put_works() { # BASE64
     gateway_answers 200 "http://$gateway_host:2379/v3/kv/put" "${bearer[@]}" \
-        -d '{"key":"aw==","value":"dg=="}'
+        -d "{\"key\":\"aw==\",\"value\":\"$1\"}"
 }
 
 # followers_work STAGE: each of them works now.
@@ -80,7 +84,9 @@ followers_work() {
         wait_until 30 "$1: the watch at one node goes on" has_said single "seen/$1"
     wait_until 30 "$1: observations are written" has_written_more_than "$n_written"
     wait_until 30 "$1: the gateway is ready" gateway_is_ready "$gateway_host"
-    wait_until 30 "$1: etcd's clients write" etcd_put_works
+    wait_until 30 "$1: etcd's clients write" etcd_put_works "$(base64 <<<"$1")"
+    [[ -z ${follower_pid[etcd]} ]] ||
+        wait_until 30 "$1: etcd's watch goes on" has_said etcd "$(base64 <<<"$1")"
 }
 
 has_written_more_than() {

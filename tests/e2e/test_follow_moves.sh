@@ -58,9 +58,22 @@ mv stale.json watch/validators.json
 for n in 1 2 3 4; do
     must apm2 consensus keygen --output "stranger$n.pem" --id "n$n" --address "$E2E_NET.4$n"
 done
-jq -s '.[0] + {epoch: 9, validators: .[1:]}' idle/validators.json stranger?.card.json >forged.json
-mv forged.json idle/validators.json
+jq -s '.[0] + {epoch: 9, validators: .[1:]}' write/validators.json stranger?.card.json >forged.json
+mv forged.json write/validators.json
 must apm2 --node n2 service stop consensus # a program that misses a validator reads the file
 sleep 3
 followers_work misled
+
+# ---- another cluster at the old addresses ----
+
+follow other /usr/bin/python3 -m other_cluster "$E2E_NET.31" "$(field n1 chain_id)" \
+    "$E2E_NET".{1,2,3,4}
+new_host lost
+began_s=$SECONDS
+follow lost "$APM2_BIN" --cluster lost/genesis.json lease hold --wait free -- true
+wait_until 30 "the standby names the cause" has_said lost 'a node of another cluster answers'
+n_greetings=$(wc -l <other.out)
+((n_greetings <= 4 * 2 * (SECONDS - began_s + 1))) || fail "it has fetched $n_greetings greetings"
+must on_host lost consensus find "$E2E_NET.31"
+wait "${follower_pid[lost]}" || fail "after find: $(<lost.err)"
 pass

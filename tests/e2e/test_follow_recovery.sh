@@ -2,6 +2,7 @@
 # Running programs follow a recovery: by themselves if the new validators have the old addresses,
 # and otherwise after `consensus find`, which never reports lost validators.
 . "$(dirname "$0")/lib.sh"
+. "$E2E_HERE/approvals.sh"
 . "$E2E_HERE/followers.sh"
 
 # restore NODE NUMBER: it has lost its keys, and waits for a recovery at this address.
@@ -34,6 +35,11 @@ find_refuses() {
 followers_start n1
 must apm2 lease issue first --holder old --ttl 1h
 standby_start first
+new_policy deploy
+new_host robot
+follow robot "$APM2_BIN" --cluster robot/genesis.json --key robot.pem approval run --policy deploy \
+    -- touch approved
+asked robot
 new_host late
 new_host early
 
@@ -63,6 +69,7 @@ done
 await_loading
 find_refuses "$E2E_NET.1" 'does not run as one of them.*a node with other keys answers'
 followers_complain ''
+wait_until 30 "the wait for an approval says why" has_said robot 'too few validators answer'
 on_host early consensus find "$E2E_NET.4" --timeout 90s --json >early.json 2>early.err &
 finder=$!
 recover
@@ -71,6 +78,9 @@ wait "$finder" || fail "a find that waits for the recovery: $(<early.err)"
 must on_host late lease release first --now
 wait_until 30 "the standby takes the lease" test -e first
 followers_work recovered
+vote 0 approve robot alice
+vote 0 approve robot bob
+wait_until 30 "the approved job runs" test -e approved
 
 # ---- new keys and addresses, and the blocks since a snapshot are lost ----
 
@@ -97,6 +107,8 @@ recover
 find_on_all_hosts "$E2E_NET.24"
 wait_until 30 "the standby, whose place was cut, takes the lease" test -e second
 wait_until 30 "the command's watch says what has happened" grep -q 'a recovery has cut' single.err
+wait_until 30 "etcd's watch is cancelled" grep -q '"canceled": *true' etcd.out
 follower_pid[single]=
+follower_pid[etcd]=
 followers_work restored
 pass

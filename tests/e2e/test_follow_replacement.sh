@@ -24,10 +24,9 @@ found_at() {
 }
 
 followers_start n1
-end_follower "${follower_pid[single]}" # it was told to ask no other node
-follower_pid[single]=
 must apm2 lease issue primary --holder old --ttl 1h
 standby_start primary
+mkdir idle/validators.json # so that it cannot be written
 new_host late
 
 replace n1 n5
@@ -41,6 +40,9 @@ must apm2 dev down n4
 on_host late --timeout 2s consensus find "$E2E_NET.1" --json >found 2>said
 [[ $(jq -r '[.validators[].id] | join(" ")' found) == "n5 n6 n7 n8" ]] || fail "$(cat found said)"
 must apm2 dev down n1
+wait_until 30 "the watch that was told to ask only n1 says why it waits" \
+    has_said single 'no validator any more'
+follower_pid[single]=
 
 must on_host late lease release primary --now
 wait_until 30 "the standby takes the lease" test -e primary

@@ -40,6 +40,7 @@ struct apm2_cluster {
     struct validators_file beside_genesis, of_node;
     uint64_t looked_ms;         /* at these files */
     bool writes_file;           /* the one beside genesis */
+    bool is_unkept;             /* that file lacks what has been learned, because writing failed */
     struct lineage lineage;     /* the epochs of the last proof; n = 0: there was none */
     struct io_network *network; /* NULL until the first client */
     const char *local_socket;   /* of the only node that is asked; NULL: its client port */
@@ -100,6 +101,8 @@ void cluster_begin(struct apm2_cluster *cluster, const struct membership *known)
 /* Likewise with those of the file in `dir`, or else of genesis. `file` is then looked at. */
 void cluster_begin_with_file(struct apm2_cluster *cluster, const char *dir,
                              struct validators_file *file);
+/* Before the first client: takes over what another handle of this process has learned. */
+void cluster_inherit(struct apm2_cluster *cluster, const struct membership *learned);
 /* Reads the files that have changed, unless it has looked within this time. */
 void cluster_look(struct apm2_cluster *cluster, uint64_t interval_ms);
 /* The validators of a later epoch that a file names, and no node has proved yet. NULL: none. */

@@ -68,6 +68,23 @@ static void take_news(struct apm2_cluster *cluster)
     cluster->n_cards_taken = cluster->newest->n_taken;
 }
 
+/* The pause between two moves must not drop a card that is offered only once. */
+static void take_cards(struct apm2_cluster *cluster, const struct membership *from)
+{
+    memset(cluster->newest->next_move_ms, 0, sizeof(cluster->newest->next_move_ms));
+    for (uint32_t i = 0; i < from->n; i++)
+        (void)succession_take_card(cluster->newest, &from->cards[i]);
+}
+
+void cluster_inherit(struct apm2_cluster *cluster, const struct membership *learned)
+{
+    if (learned->set.epoch > cluster->epoch)
+        cluster_begin(cluster, learned);
+    take_cards(cluster, learned);
+    if (has_news(cluster))
+        take_news(cluster);
+}
+
 /* ---- the files ---- */
 
 static struct file_version version_in(const char *dir)
@@ -102,10 +119,7 @@ static void read_again(struct apm2_cluster *cluster, struct validators_file *fil
     struct membership_view *view = mem_new(1, sizeof(*view));
     file->version = version;
     membership_follow(file->dir, cluster->genesis, view);
-    /* The pause between two moves must not drop a card that is read only once. */
-    memset(cluster->newest->next_move_ms, 0, sizeof(cluster->newest->next_move_ms));
-    for (uint32_t i = 0; i < view->members.n; i++)
-        (void)succession_take_card(cluster->newest, &view->members.cards[i]);
+    take_cards(cluster, &view->members);
     free(file->later);
     file->later = NULL;
     if (view->members.set.epoch > cluster->epoch)
@@ -158,7 +172,7 @@ static void take_and_keep_news(struct apm2_cluster *cluster)
     read_again(cluster, file);
     take_news(cluster);
     if (cluster->writes_file && file->dir[0] != 0 && !is_ahead(cluster, file))
-        (void)!membership_write(file->dir, &cluster->newest->members);
+        cluster->is_unkept = membership_write(file->dir, &cluster->newest->members) != APM_OK;
 }
 
 enum hearing cluster_hear(struct apm2_cluster *cluster, struct span answer)

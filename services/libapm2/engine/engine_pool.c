@@ -10,6 +10,7 @@
 static pthread_once_t fork_handlers_once = PTHREAD_ONCE_INIT;
 static pthread_mutex_t pool_mutex = PTHREAD_MUTEX_INITIALIZER;
 static struct list pool;
+static struct list lessons;
 /* A process id alone does not tell a child from its ancestors: ids are used again. */
 static uint64_t fork_count;
 
@@ -86,6 +87,63 @@ static struct engine *find(const struct engine_files *files)
     return NULL;
 }
 
+/* What engines have learned of the validators and could not write beside genesis, as in a read-only
+ * folder. Later engines of the process begin with it. */
+struct lesson {
+    struct list_link link;
+    pid_t process;
+    struct succession validators;
+    char genesis_path[];
+};
+
+static struct lesson *find_lesson(const char *genesis_path, const struct apm2_cluster *cluster)
+{
+    for (struct list_link *link = lessons.first; link != NULL; link = link->next) {
+        struct lesson *lesson = OWNER_OF(link, struct lesson, link);
+        if (lesson->process == process_id() && strcmp(lesson->genesis_path, genesis_path) == 0 &&
+            hash_eq(&lesson->validators.members.set.chain, &cluster->genesis->chain))
+            return lesson;
+    }
+    return NULL;
+}
+
+static void add_to_lesson(const char *genesis_path, const struct apm2_cluster *cluster)
+{
+    const struct membership *learned = &cluster->newest->members;
+    struct lesson *lesson = find_lesson(genesis_path, cluster);
+
+    if (lesson == NULL) {
+        lesson = mem_new(1, sizeof(*lesson) + strlen(genesis_path) + 1);
+        lesson->process = process_id();
+        memcpy(lesson->genesis_path, genesis_path, strlen(genesis_path) + 1);
+        list_append(&lessons, &lesson->link);
+    }
+    if (learned->set.epoch > lesson->validators.members.set.epoch)
+        succession_begin(learned, &lesson->validators);
+    memset(lesson->validators.next_move_ms, 0, sizeof(lesson->validators.next_move_ms));
+    for (uint32_t i = 0; i < learned->n; i++)
+        (void)succession_take_card(&lesson->validators, &learned->cards[i]);
+}
+
+static void learn_from(struct engine *engine)
+{
+    if (engine_is_inherited(engine))
+        return;
+    engine_lock(engine);
+    if (engine->cluster->is_unkept && succession_is_complete(engine->cluster->newest))
+        add_to_lesson(engine->genesis_path, engine->cluster);
+    engine_unlock(engine);
+}
+
+static void teach(const char *genesis_path, struct apm2_cluster *cluster)
+{
+    for (struct list_link *link = pool.first; link != NULL; link = link->next)
+        learn_from(OWNER_OF(link, struct engine, in_pool));
+    const struct lesson *lesson = find_lesson(genesis_path, cluster);
+    if (lesson != NULL)
+        cluster_inherit(cluster, &lesson->validators.members);
+}
+
 static struct engine *start(const char *genesis_path, const char *key_path,
                             const struct engine_files *files, struct apm2_error_detail *ret_detail)
 {
@@ -97,6 +155,7 @@ static struct engine *start(const char *genesis_path, const char *key_path,
         apm2_key_read(key_path, &key, ret_detail)) {
         setup.key = key;
         setup.cluster->queue = CLIENT_QUEUE_FEW;
+        teach(files->genesis, setup.cluster);
         (void)engine_start(&setup, &engine, ret_detail);
     }
     apm2_key_close(&key);
@@ -136,8 +195,10 @@ void engine_pool_leave(struct engine *engine)
 {
     lock_pool();
     bool is_last = --engine->n_open_sessions == 0;
-    if (is_last)
+    if (is_last) {
         list_remove(&engine->in_pool);
+        learn_from(engine);
+    }
     unlock_pool();
     if (!is_last)
         return;

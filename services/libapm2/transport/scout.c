@@ -53,14 +53,15 @@ static void take_greeting(struct scout *scout, struct apm2_cluster *cluster,
     scout_ask(scout, cluster, target);
 }
 
-/* The client itself passes the answer to the cluster handle, so any other reply was not asked for.
- */
+/* The client itself passes the answer to the cluster handle. A node that sends anything else is not
+ * listened to any further. */
 static bool has_finished(struct scout *scout)
 {
+    const struct inquiry *inquiry = client_inquiry(scout->client);
     struct apm2_reply unasked;
 
-    if (apm2_client_next(scout->client, &unasked) ||
-        !inquiry_is_open(client_inquiry(scout->client)))
+    if (apm2_client_next(scout->client, &unasked) || !inquiry_is_open(inquiry) ||
+        (inquiry->awaits_answer && client_traffic(scout->client)->unanswered_ms == 0))
         return true;
     const struct connection_status status = io_status(client_socket(scout->client));
     if (status.state == CONNECTION_UP)

@@ -415,7 +415,9 @@ void seats_explain_outage(const struct seats *seats, struct apm2_error_detail *r
     const struct membership *unproven = cluster_unproven(seats->cluster);
     char hint[192];
 
-    if (unproven != NULL)
+    if (seats->trusts_first && link_has_departed(seats->seated[seats->first]))
+        (void)snprintf(hint, sizeof(hint), ". That node is no validator any more: name another");
+    else if (unproven != NULL)
         (void)snprintf(hint, sizeof(hint),
                        ". " MEMBERSHIP_FILE " names other validators, but none of them answers "
                        "with a proof: check that this host reaches them, as %.60s",

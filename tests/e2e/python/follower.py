@@ -38,9 +38,12 @@ def write(session):
 
 
 def idle(session):
-    """Takes a lease for each line in the file `wake`, and does nothing in between."""
+    """Takes leases for each line in the file `wake`, and does nothing in between. The second one
+    is taken in a new session with other connections, because its key file has another name."""
     for n in itertools.count():
         session.lease(f"idle/{n}", timeout=15).release()
+        with apm2.connect(sys.argv[2], "copy.pem") as later:
+            later.lease(f"idle/{n}", timeout=15).release()
         print("taken", n, flush=True)
         while os.path.getsize("wake") <= n:
             time.sleep(0.1)
