@@ -41,7 +41,7 @@ for n in 1 2 3 4; do
     apm2 --node "n$n" service start >said 2>&1
     follow "move$n" "$APM2_BIN" --cluster "$DIR" --node "n$n" consensus change-address "${moved[@]}"
     wait_until 30 "n$n has a new card" grep -q 'from now on' "move$n.out"
-    moved+=("n$n=$E2E_NET.3$n")
+    moved=("n1=$E2E_NET.31")
 done
 wait_until 60 "all four work" all_healthy
 must apm2 lease release primary --now

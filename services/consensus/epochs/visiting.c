@@ -231,14 +231,19 @@ static bool is_anybody_silent(const struct epochs *epochs, uint64_t now_ms)
     return false;
 }
 
-/* Somebody who is heard, another one each time. */
-static bool is_informant(const struct epochs *epochs, uint32_t place)
+/* Somebody who is heard, another one each time. While too many are silent for a quorum, as after
+ * all have moved, each round has one. */
+static bool is_informant(const struct epochs *epochs, uint32_t place, uint64_t now_ms)
 {
-    uint32_t round = epochs->visit.round;
+    const uint32_t n = epochs->roster->members->n, round = epochs->visit.round;
+    uint32_t heard[VALIDATORS_MAX], n_heard = 0;
 
-    return round % INFORMANT_ROUNDS == 0 && place != epochs->roster->self &&
-           place < epochs->roster->members->n && newest_card(epochs, place) != NULL &&
-           place == round / INFORMANT_ROUNDS % epochs->roster->members->n;
+    for (uint32_t i = 0; i < n; i++)
+        if (i != epochs->roster->self && newest_card(epochs, i) != NULL &&
+            !is_silent(epochs, i, now_ms))
+            heard[n_heard++] = i;
+    const uint32_t rounds = n_heard + 1 < quorum_size(n) ? 1 : INFORMANT_ROUNDS;
+    return n_heard > 0 && round % rounds == 0 && place == heard[round / rounds % n_heard];
 }
 
 /* NULL: nobody needs a visit now. */
@@ -258,7 +263,8 @@ static const struct card *choose_host(struct epochs *epochs, uint64_t now_ms)
     do {
         visit->place = (visit->place + 1) % VALIDATORS_MAX;
         visit->round += visit->place == 0;
-    } while (!is_silent(epochs, visit->place, now_ms) && !is_informant(epochs, visit->place));
+    } while (!is_silent(epochs, visit->place, now_ms) &&
+             !is_informant(epochs, visit->place, now_ms));
     return choose_card(epochs);
 }
 
