@@ -1,6 +1,7 @@
 """Two gateways, set up as the manual says, of which one or both are loading.
 
-No test measures a time. An answer counts as prompt if the gateway is still loading after it.
+A gateway gets no history while its file `hold` exists; see slow_mirror.c. No test measures a time.
+An answer counts as prompt if the gateway is still loading after it.
 """
 
 import concurrent.futures
@@ -11,6 +12,7 @@ import pathlib
 import select
 import signal
 import subprocess
+import threading
 import time
 import unittest
 
@@ -22,6 +24,7 @@ HOSTS = [os.environ["E2E_NET"] + last for last in (".31", ".32")]
 URLS = [f"http://{host}:2379" for host in HOSTS]
 # etcdctl begins at either endpoint, so one of so many meets the loading gateway.
 N_CLIENTS = 6
+HOLD_MAX_S = 40  # so that a client which waits fails its test instead of hanging
 
 
 def wait_for(condition):
@@ -38,6 +41,7 @@ class Gateway:
     def __init__(self, host):
         self.host, self.url, self.process = host, f"http://{host}:2379", None
         self.config = WORK / f"{host}.yaml"
+        self.hold, self.timer = WORK / f"{host}.hold", None
 
     def configure(self, **settings):
         settings = {
@@ -54,10 +58,21 @@ class Gateway:
     def start(self, **settings):
         self.stop()
         self.configure(**settings)
+        self.hold.touch()
+        self.finish_in(HOLD_MAX_S)
         with (WORK / f"{self.host}.log").open("a") as log:
             words = [os.environ["GATEWAY_BIN"], "--config", self.config]
-            self.process = subprocess.Popen(words, stderr=log)
+            self.process = subprocess.Popen(
+                words, stderr=log, env=os.environ | {"SLOW_MIRROR": self.hold}
+            )
         wait_for(lambda: self.get("/livez")[0] == 200)
+
+    def finish_in(self, delay_s):
+        if self.timer is not None:
+            self.timer.cancel()
+        self.timer = threading.Timer(delay_s, self.hold.unlink, kwargs={"missing_ok": True})
+        self.timer.daemon = True
+        self.timer.start()
 
     def reload(self, **settings):
         self.configure(**settings)
@@ -111,8 +126,8 @@ def setUpModule():
     for gateway in (FIRST, SECOND):
         unittest.addModuleCleanup(gateway.stop)
     SECOND.start()
-    for n in range(30):
-        SECOND.put([f"ballast/{n % 2}/{i}" for i in range(100)], "x" * 3000)
+    SECOND.finish_in(0)
+    SECOND.put([f"ballast/{i}" for i in range(100)], "x" * 3000)  # more than a small mirror holds
 
 
 class Restart(unittest.TestCase):
@@ -139,10 +154,8 @@ class Restart(unittest.TestCase):
         self.assertEqual([watch.stdout.readline().strip() for _ in lines], lines)
 
     def assert_still_loading(self):
-        """/readyz would also fail for the other callers' mirrors."""
-        read = {"request_range": {"key": b64(self.key), "revision": self.old}}
-        with contextlib.closing(Client(FIRST.url)) as client:
-            self.assertEqual(client.send("kv/txn", {"success": [read]})[0], 503)
+        self.assertTrue(FIRST.hold.exists())
+        wait_for(lambda: FIRST.metric("apm2_gateway_mirrors_loading") == 1)
 
     def go_calls(self, urls):
         """Each needs the history. The client repeats a transaction only after one error."""
@@ -174,6 +187,7 @@ class Restart(unittest.TestCase):
             FIRST.call("kv/put", key=b64("lone"), value=b64("1"), lease=lease)
             self.assertEqual(run(etcdctl(URLS[:1], "get", "lone")), "lone\n1\n")
             self.assert_still_loading()
+            FIRST.finish_in(5)  # 100 attempts without a pause at the gateway take half of that
 
         together([everyday_work, *self.go_calls(URLS[:1])])
 
@@ -183,6 +197,7 @@ class Restart(unittest.TestCase):
         def restart():
             time.sleep(1.5)  # the clients have shown that they know no other gateway
             FIRST.start()
+            FIRST.finish_in(0)
 
         together([restart, *self.go_calls(URLS[:1])])
 
@@ -195,9 +210,11 @@ class Restart(unittest.TestCase):
         FIRST.start()
         FIRST.put([self.key], "newer")
         SECOND.start()
+        SECOND.finish_in(2)
         together(self.go_calls(URLS))
         for watch in watches:
             self.expect_change(watch, "new", "newer")
+        self.assert_still_loading()
 
     def test_other_clients_are_told_to_go(self):
         FIRST.start()
@@ -234,11 +251,13 @@ class Restart(unittest.TestCase):
 
         together([lambda: page(0), lambda: page(90)])
         self.assertEqual(select.select([watch.socket], [], [], 0.1)[0], [])
+        self.assert_still_loading()
+        FIRST.finish_in(0)
         self.assertEqual(unb64(watch.next()["events"][0]["prev_kv"]["value"]), b"old")
 
     def test_mirror_is_lost_while_the_gateway_runs(self):
         FIRST.start(gateway_mirror_memory="256KiB")
-        wait_for(lambda: FIRST.metric("apm2_gateway_mirrors_outgrown") == 6)
+        wait_for(lambda: FIRST.metric("apm2_gateway_mirrors_outgrown") == 1)
         get, txn, _ = self.go_calls(URLS)
         together([get, txn] * N_CLIENTS)
         self.assertIn("has no mirror", run(etcdctl(URLS[:1], "get", self.key, "--rev", self.old)))
@@ -252,6 +271,7 @@ class Restart(unittest.TestCase):
         together(self.go_calls(URLS) * 2)
         SECOND.put([self.key], "newer")
         self.expect_change(behind, "new", "newer")
+        self.assert_still_loading()
         # It has either found the earlier value, or been sent away.
         self.assertRegex(json.dumps(watch.next()), f"another gateway|{b64('newer')}")
 
