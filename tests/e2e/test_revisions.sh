@@ -57,6 +57,8 @@ check_past() { # PROGRAM
     must grep -q LeaseIssued "$WORK/history"
 }
 
+refused 'from 1 to 99999999999999, or revisions=raise' \
+    apm2 governance set-parameter revisions=100000000000000
 must_submit early 30
 put a
 watch_with_all a

@@ -1,3 +1,6 @@
+#include <inttypes.h>
+#include <string.h>
+
 #include "common/platform/os/log.h"
 #include "common/pure/governance/parameter.h"
 #include "common/pure/governance/room.h"
@@ -17,6 +20,11 @@ static enum apm_err check(const char *assignment, struct command_error *error)
         parameter_revisions(log_text(assignment)) != 0 ||
         parameter_raises_revisions(log_text(assignment)))
         return APM_OK;
+    if (strncmp(assignment, PARAMETER_REVISIONS_PREFIX, strlen(PARAMETER_REVISIONS_PREFIX)) == 0)
+        return command_fail(error, APM_ERR_USAGE,
+                            "%s: give a number from 1 to %" PRIu64 ", or " PARAMETER_RAISE_REVISIONS
+                            " for about 2^51",
+                            assignment, PARAMETER_REVISIONS_MAX);
 #define NAME(name, lowest, highest) " " #name "=" #lowest ".." #highest
 #define LIMIT(name, fallback, highest, what) " " #name "=N"
     (void)command_fail(
