@@ -60,8 +60,8 @@ def close_reads(drill):
 
 
 def raise_revisions(drill):
-    revision = drill.site.by("core", "object put", "core/probe", "", "--json")["revision"]
-    drill.site.decide("governance set-parameter", f"revisions={revision + 1000000}")
+    """After a recovery they are higher already, and stay as they are."""
+    drill.site.decide("governance set-parameter", "revisions=1000000")
 
 
 def withdraw_proposal(drill):
@@ -151,14 +151,17 @@ def rotate_all_keys(drill):
         drill.settle()
 
 
+def give_new_address(site, node):
+    last = max(int(address.rsplit(".", 1)[1]) for address in site.addresses.values())
+    address = site.addresses[node] = f"{site.net}.{max(last, 100) + 1}"
+    config = site.config(node)
+    config.write_text(re.sub(r"(?m)^(address|listen):.*", rf"\1: {address}", config.read_text()))
+
+
 def move_all_validators(drill):
     site = drill.site
     for node in site.shuffled_nodes():
-        last = max(int(address.rsplit(".", 1)[1]) for address in site.addresses.values())
-        address = site.addresses[node] = f"{site.net}.{max(last, 100) + 1}"
-        config = site.config(node)
-        moved = re.sub(r"(?m)^(address|listen):.*", rf"\1: {address}", config.read_text())
-        config.write_text(moved)
+        give_new_address(site, node)
         site.on_node(node, "consensus change-address")
         site.await_nodes()
         drill.settle()
@@ -201,7 +204,6 @@ def recover(site):
 
 
 def recover_after_pause(drill):
-    """The validators keep their keys, so the clients' hosts need no command."""
     site = drill.site
     with drill.recovery():
         for node in site.nodes:
@@ -213,18 +215,35 @@ def recover_after_pause(drill):
         recover(site)
 
 
+def lose_all_keys(site):
+    for node in site.nodes:
+        site.on_node(node, "service stop")
+        for file in (site.dir / node / "keys").iterdir():
+            file.unlink()
+
+
+def restore_and_recover(site):
+    for node, address in site.addresses.items():
+        host = "--config", site.config(node), "--id", node, "--address", address
+        site.on_node(node, "node restore", "--genesis", site.dir / "genesis.json", *host)
+        site.attempt(site.dir, "service start", "--node", node, "--timeout", "1s")
+    recover(site)
+
+
 def recover_with_new_keys(drill):
-    """All keys are lost, as in docs/backup.md. The clients' hosts run `consensus find`."""
+    """The programs find the new validators at the old addresses."""
+    with drill.recovery():
+        lose_all_keys(drill.site)
+        restore_and_recover(drill.site)
+
+
+def recover_on_new_hosts(drill):
+    """The keys and the addresses are new, so each client's host runs `consensus find`."""
     site = drill.site
     with drill.recovery():
+        lose_all_keys(site)
         for node in site.nodes:
-            site.on_node(node, "service stop")
-        for node, address in site.addresses.items():
-            for file in (site.dir / node / "keys").iterdir():
-                file.unlink()
-            host = "--config", site.config(node), "--id", node, "--address", address
-            site.on_node(node, "node restore", "--genesis", site.dir / "genesis.json", *host)
-            site.attempt(site.dir, "service start", "--node", node, "--timeout", "1s")
-        recover(site)
+            give_new_address(site, node)
+        restore_and_recover(site)
         for host in site.hosts:
             site.find(host)

@@ -118,7 +118,7 @@ class Drill:
         with self.worker.named():
             hold.release()
             if hold.await_end() != 0:
-                hold.require_stopped("lost|could not be renewed")
+                hold.require_stopped("is lost|cannot be renewed")
                 note(f"{self.stage} stops the worker with {hold.last_words()}")
                 holder = "--key", f"{hold.actor}.pem", "--holder", hold.actor
                 self.site.attempt(self.site.office, "lease release", LOCK, "--now", *holder)

@@ -86,8 +86,9 @@ OPERATIONS = [
     Operation(validators.reinstate_validator, ["consensus reinstate"]),
     Operation(validators.pause_and_resume, ["consensus pause", "consensus resume"]),
     Operation(validators.recover_after_pause, ["consensus pause", "consensus recover"]),
+    Operation(validators.recover_with_new_keys, ["node restore", "consensus recover"]),
     Operation(
-        validators.recover_with_new_keys,
+        validators.recover_on_new_hosts,
         ["node restore", "consensus recover", "consensus find"],
         is_short=True,
     ),
