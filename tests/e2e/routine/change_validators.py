@@ -245,5 +245,5 @@ def recover_on_new_hosts(drill):
         for node in site.nodes:
             give_new_address(site, node)
         restore_and_recover(site)
-        for host in site.hosts:
+        for host in *site.hosts, drill.login.named_genesis():
             site.find(host)

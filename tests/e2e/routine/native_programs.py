@@ -1,5 +1,7 @@
 """The drill's programs that use the command or the Python package."""
 
+import re
+
 import apm2
 from consortium import PATIENCE_S, Process, require, until
 from program import Hold, Program
@@ -93,7 +95,17 @@ class Login(Inspector):
         listed = self.site.by("core", "approval list", "--policy=deploy", "--json", "--timeout=60s")
         return [row["id"] for row in listed["approvals"] if row["state"] == "pending"]
 
+    def is_in_touch(self):
+        said = self.job.said()
+        return said.rfind("too few validators answer") <= said.rfind("validators answer again")
+
+    def named_genesis(self):
+        """A login has a copy of its own, which it names when it has lost the validators."""
+        until("the login says what to type", lambda: not self.is_in_touch())
+        return re.findall(r"--cluster (\S+) consensus find", self.job.said())[-1]
+
     def round(self):
+        until("it reaches the validators", self.is_in_touch)
         require(self.pending() == [self.request], "its capability or its request has ended")
 
     def end(self):
