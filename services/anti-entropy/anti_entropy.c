@@ -69,7 +69,13 @@ static void anti_entropy_client(void *state, struct span from, struct span frame
 
 /* ---- the end ---- */
 
-/* What was accepted is written; requests that still wait elsewhere are left. */
+static bool has_written_all(const struct anti_entropy *entropy)
+{
+    return entropy->writer.n == 0 && entropy->writer.n_looking == 0 &&
+           feed_store_is_idle(entropy->store);
+}
+
+/* What was accepted is written. Requests that still wait elsewhere are refused afterwards. */
 static bool anti_entropy_drain(void *state)
 {
     struct anti_entropy *entropy = state;
@@ -77,14 +83,15 @@ static bool anti_entropy_drain(void *state)
     if (!feed_store_is_loaded(entropy->store))
         return true;
     observation_writer_turn(&entropy->writer);
-    return entropy->writer.n == 0 && entropy->writer.n_looking == 0 &&
-           feed_store_is_idle(entropy->store);
+    return has_written_all(entropy);
 }
 
 static void anti_entropy_stop(void *state)
 {
     struct anti_entropy *entropy = state;
 
+    if (entropy->store != NULL && has_written_all(entropy))
+        relayed_refuse_all(&entropy->relayed);
     if (entropy->store != NULL)
         loop_remove_socket(entropy->env->loop, bus_socket(entropy->peers.bus));
     block_fetcher_stop(&entropy->fetcher);

@@ -56,6 +56,14 @@ static void end(struct relayed *relayed, uint64_t ticket)
         relayed->n_used--;
 }
 
+void relayed_refuse_all(struct relayed *relayed)
+{
+    for (uint32_t i = 0; i < relayed->n_used; i++)
+        if (relayed->requests[i] != NULL)
+            refuse(relayed, relayed->requests[i], APM_ERR_UNREACHABLE,
+                   "apm2-anti-entropy is stopping there");
+}
+
 void relayed_release(struct relayed *relayed)
 {
     while (relayed->n_used > 0)

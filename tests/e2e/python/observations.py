@@ -82,6 +82,25 @@ class Observations(Case):
         seen.put("total", "counter:rows", 101, instance="w")
         self.assertEqual(next(row.value for row in watch if row.value not in (100, None)), 101)
 
+    def test_a_stopping_service_sends_its_clients_on(self):
+        """A watch that got no answer would wait for 6 s before it asked another node."""
+        seen = self.connect()
+        self.addCleanup(exchange, "start", "n1")
+        exchange("stop", "n2", "n3", "n4")
+        seen.put("moving", "State", 1)
+        watch = seen.watch("moving")
+        self.assertEqual(next(watch).value, 1)
+        exchange("start", "n2", "n3", "n4")
+        self.until(seen, "moving", "State", 1)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            began = time.monotonic()
+            news = pool.submit(next, (row for row in watch if row.value == 2))
+            time.sleep(0.2)
+            exchange("stop", "n1")
+            seen.put("moving", "State", 2, copies=3)
+            news.result(60)
+        self.assertLess(time.monotonic() - began, 5.5)
+
     def test_pages_and_removals(self):
         seen = self.connect()
         for part in range(3):
