@@ -34,9 +34,10 @@ uint64_t forecast_descendants_max(uint64_t n_below, uint64_t wanted, uint64_t bl
 
 struct forecast forecast_begin(const struct snapshot *snapshot)
 {
-    const struct forecast forecast = {snapshot,
-                                      mem_new(snapshot->n_held + 1, sizeof(struct outlook)),
-                                      mem_new(snapshot->n_leases + 1, sizeof(bool))};
+    const struct forecast forecast = {
+        .snapshot = snapshot,
+        .outlooks = mem_new(snapshot->n_held + 1, sizeof(struct outlook)),
+        .lease_runs_out = mem_new(snapshot->n_leases + 1, sizeof(bool))};
 
     for (size_t i = 0; i < snapshot->n_held; i++)
         forecast.outlooks[i].terms =
@@ -51,7 +52,14 @@ void forecast_amend(struct forecast *forecast, const struct held *held,
     const bool narrows = !capability_terms_cover(terms, &outlook->terms);
 
     *outlook = (struct outlook){*terms, narrows ? TERMS_NARROWED : TERMS_FIT, true,
-                                narrows && held->n_below > descendants_max};
+                                narrows && held->n_below > descendants_max, false};
+}
+
+void forecast_grant(struct forecast *forecast, const struct key *holder, const struct terms *terms)
+{
+    forecast->grants =
+        mem_resize(forecast->grants, (forecast->n_grants + 1) * sizeof(*forecast->grants));
+    forecast->grants[forecast->n_grants++] = (struct new_grant){*holder, terms};
 }
 
 /* Parents precede their children in the snapshot. */
@@ -80,25 +88,41 @@ static bool allows_renewal(const struct forecast *forecast, const struct held *h
 {
     const struct outlook *outlook = forecast_of(forecast, held);
 
-    return held->is_live && outlook->fit != TERMS_EMPTY &&
+    return held->is_live && outlook->fit != TERMS_EMPTY && !outlook->is_revoked &&
            rights_allow(&outlook->terms.rights, EVENT_LeaseRenewed) &&
            (resource == NULL || span_begins_with(log_text(resource), outlook->terms.prefix));
 }
 
+static bool terms_allow_renewal(const struct terms *terms, const char *resource)
+{
+    return prefix_covers(terms->prefix, resource) && terms_allow(terms, "lease/renew");
+}
+
+/* Any capability of the holder's key can renew a lease, not only the one that it is charged to. */
 static bool loses_right(const struct forecast *forecast, const struct held_lease *lease)
 {
     const struct snapshot *snapshot = forecast->snapshot;
-    const struct held *payer = lease->payer;
+    bool had_right = false;
 
-    if (payer == NULL || forecast_of(forecast, payer)->fit == TERMS_FIT ||
-        !terms_allow(&payer->terms, "lease/renew") ||
-        allows_renewal(forecast, payer, lease->resource))
+    if (lease->payer == NULL || allows_renewal(forecast, lease->payer, lease->resource))
         return false;
-    for (size_t i = 0; i < snapshot->n_held; i++)
-        if (key_eq(&snapshot->held[i].subject, &payer->subject) &&
-            allows_renewal(forecast, &snapshot->held[i], lease->resource))
+    for (size_t i = 0; i < forecast->n_grants; i++)
+        if (key_eq(&forecast->grants[i].holder, &lease->payer->subject) &&
+            terms_allow_renewal(forecast->grants[i].terms, lease->resource))
             return false;
-    return true;
+    for (const struct held *held = snapshot->held; held < snapshot->held + snapshot->n_held;
+         held++) {
+        if (!held->is_live || !key_eq(&held->subject, &lease->payer->subject))
+            continue;
+        if (allows_renewal(forecast, held, lease->resource))
+            return false;
+        /* A session may have outlasted an earlier narrowing. */
+        had_right |= held == lease->payer && lease_name_is_of_session(log_text(lease->resource))
+                         ? forecast_of(forecast, held)->fit != TERMS_FIT ||
+                               forecast_of(forecast, held)->is_revoked
+                         : terms_allow_renewal(&held->terms, lease->resource);
+    }
+    return had_right;
 }
 
 /* A session that has lost the right for its own name goes on while all its leases fit. `members`
@@ -158,5 +182,6 @@ void forecast_release(struct forecast *forecast)
 {
     free(forecast->outlooks);
     free(forecast->lease_runs_out);
+    free(forecast->grants);
     *forecast = (struct forecast){0};
 }

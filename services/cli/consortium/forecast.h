@@ -1,5 +1,6 @@
 /*
- * forecast - what amendments will do to the capabilities and leases of a snapshot.
+ * forecast - what amendments, and a plan's revocations and grants, will do to the capabilities and
+ * leases of a snapshot.
  *
  * It asks nobody and reads no clock. Execution and the forecast narrow terms with the same code.
  */
@@ -13,12 +14,18 @@ struct outlook {
     struct capability_terms terms; /* afterwards */
     enum terms_fit fit;            /* TERMS_EMPTY: it ends */
     bool is_amended, ends_all_below;
+    bool is_revoked; /* by a plan, itself or with one above it */
 };
 
 struct forecast {
     const struct snapshot *snapshot; /* borrowed */
     struct outlook *outlooks;        /* by capability of the snapshot */
     bool *lease_runs_out;            /* by lease of the snapshot: it can no longer be renewed */
+    size_t n_grants;
+    struct new_grant {
+        struct key holder;
+        const struct terms *terms; /* borrowed */
+    } *grants;
 };
 
 /* They borrow the prefix. */
@@ -32,7 +39,9 @@ struct forecast forecast_begin(const struct snapshot *snapshot);
 /* The forecast borrows the prefix of `terms`. */
 void forecast_amend(struct forecast *forecast, const struct held *held,
                     const struct capability_terms *terms, uint64_t descendants_max);
-/* After the last amendment: finds what follows for descendants and leases. */
+/* The key gets a capability with these terms. */
+void forecast_grant(struct forecast *forecast, const struct key *holder, const struct terms *terms);
+/* After the last change: finds what follows for descendants and leases. */
 void forecast_finish(struct forecast *forecast);
 void forecast_release(struct forecast *forecast);
 

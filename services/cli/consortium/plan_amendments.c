@@ -2,6 +2,14 @@
 #include "common/pure/event/cost.h"
 #include "services/cli/consortium/plan_steps.h"
 
+/* Signers do not see the old terms. So an act that could narrow a grant always pays for its
+ * descendants, even if it only widens it. */
+static bool could_narrow(const struct held *branch, const struct terms *wanted)
+{
+    return !text_eq(branch->terms.rights, wanted->rights) ||
+           (wanted->prefix[0] != 0 && !text_eq(branch->terms.prefix, wanted->prefix));
+}
+
 static bool narrows(const struct held *branch, const struct terms *wanted)
 {
     const struct capability_terms before = forecast_terms(&branch->terms, branch->expires_ms);
@@ -54,16 +62,17 @@ void plan_amendments(struct plan *plan, const struct held *const *served_by)
     uint64_t n_narrowings = 0;
 
     for (uint32_t i = 0; i < charter->n_grants; i++)
-        n_narrowings += served_by[i] != NULL && narrows(served_by[i], &charter->grants[i].terms);
+        n_narrowings +=
+            served_by[i] != NULL && could_narrow(served_by[i], &charter->grants[i].terms);
     const uint64_t share = block_cost_max / 3 / COST_OF_DESCENDANT / max_u64(n_narrowings, 1);
     for (uint32_t i = 0; i < charter->n_grants; i++) {
         const struct held *branch = served_by[i];
         const struct terms *wanted = &charter->grants[i].terms;
         if (branch == NULL || (branch->expires_ms == 0 && terms_eq(&branch->terms, wanted)))
             continue;
-        const uint64_t paid = forecast_descendants_max(
-            0, max_u64(share, branch->n_below + branch->n_below / 4), block_cost_max);
-        amend(plan, branch, wanted, narrows(branch, wanted) && paid >= branch->n_below ? paid : 0);
+        const uint64_t needed = narrows(branch, wanted) ? branch->n_below : 0;
+        const uint64_t paid =
+            forecast_descendants_max(0, max_u64(share, needed + needed / 4), block_cost_max);
+        amend(plan, branch, wanted, could_narrow(branch, wanted) && paid >= needed ? paid : 0);
     }
-    forecast_finish(&plan->forecast);
 }

@@ -71,6 +71,32 @@ static void match(const struct matching *matching, uint32_t i, enum likeness lik
         *plan_fate(plan, best) = (struct fate){.member = grant->member, .is_wanted = true};
 }
 
+/* When entries are merged, a member has a branch too many. While that one is in use and allows
+ * nothing beyond an entry, revoking it would only stop workers. With a quota in the entry it has to
+ * go, because it would add to the quota. */
+static void keep_if_covered(const struct matching *matching, const struct held *branch)
+{
+    struct plan *plan = matching->plan;
+    const struct capability_terms terms = forecast_terms(&branch->terms, 0);
+
+    if (branch->n_below == 0 || branch->member[0] == 0 || terms_are_seat(&branch->terms))
+        return;
+    for (uint32_t i = 0; i < plan->charter->n_grants; i++) {
+        const struct charter_grant *grant = &plan->charter->grants[i];
+        if (!may_serve(plan, branch, i) || !key_eq(&branch->subject, &plan->holders[i]) ||
+            grant->terms.leases_max != 0 || grant->terms.actors_max != 0)
+            continue;
+        const struct capability_terms limit = forecast_terms(&grant->terms, 0);
+        if (!capability_terms_cover(&limit, &terms))
+            continue;
+        *plan_fate(plan, branch) = (struct fate){.member = grant->member, .is_wanted = true};
+        plan_say(plan->warnings,
+                 "%s is not in the file, but stays while it has descendants, because %s allows all "
+                 "that it does",
+                 branch->id, grant->place);
+    }
+}
+
 static void match_all(const struct matching *matching)
 {
     const struct plan *plan = matching->plan;
@@ -84,6 +110,8 @@ static void match_all(const struct matching *matching)
         for (uint32_t i = 0; i < plan->charter->n_grants; i++)
             if (matching->served_by[i] == NULL)
                 match(matching, i, likeness);
+    for (size_t k = 0; least != SAME && k < plan->snapshot->n_branches; k++)
+        keep_if_covered(matching, &plan->snapshot->branches[k]);
 }
 
 /* ---- what ends ---- */
@@ -232,6 +260,7 @@ static void make_grant(const struct matching *matching, const struct charter_gra
                               .leases_max = grant->terms.leases_max,
                               .actors_max = grant->terms.actors_max}};
     acts_add(&matching->plan->acts, EVENT_CapabilityGranted, &payload);
+    forecast_grant(&matching->plan->forecast, holder, &grant->terms);
     if (grant->kind == GRANT_SEAT && policy != NULL &&
         definition_find_approver(policy->definition, &grant->key) != DEFINITION_UNKNOWN)
         plan_say(
@@ -330,6 +359,9 @@ bool plan_grants(struct plan *plan)
             name_key(&matching, &charter->grants[i].key, charter->grants[i].key_name);
     for (uint32_t i = 0; i < charter->n_grants; i++)
         provide(&matching, i);
+    for (size_t i = 0; i < plan->snapshot->n_held; i++)
+        plan->forecast.outlooks[i].is_revoked = plan->fates[i].is_revoked;
+    forecast_finish(&plan->forecast);
     const bool has_room = check_room(&matching);
     free((void *)matching.served_by);
     json_decref(matching.listed);

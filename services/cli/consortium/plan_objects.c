@@ -86,7 +86,7 @@ static bool end_named(struct plan *plan, const char *name)
             return true;
         }
     }
-    return plan_refuse_option(plan, "--end-object", name, "no typed object has this name");
+    return plan_refuse_option(plan, "--end-object", name, "no object has this name");
 }
 
 static void find_stranded(struct plan *plan)

@@ -46,8 +46,8 @@ static void take(struct snapshot *snapshot, const struct apm2_objects *objects,
                                                           sizeof(struct held_object));
     for (size_t i = 0; i < objects->n; i++) {
         const struct apm2_object *object = objects->list[i];
-        if (object->state == NULL ||
-            (definition != NULL && !awaits_creator(definition, object->state)))
+        if (definition != NULL &&
+            (object->state == NULL || !awaits_creator(definition, object->state)))
             continue;
         struct held_object *held = &snapshot->objects[snapshot->n_objects++];
         *held = (struct held_object){.name = keep(snapshot, object->name),

@@ -1,5 +1,5 @@
 /*
- * snapshot_objects - adds the typed objects that a plan may strand or delete to its snapshot.
+ * snapshot_objects - adds the objects that a plan may strand or delete to its snapshot.
  *
  * There may be very many objects, so they are read only for a plan that needs them.
  */

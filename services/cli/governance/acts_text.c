@@ -87,7 +87,8 @@ static void describe_amendment(const struct payload_CapabilityAmended *amendment
     }
     if (amendment->descendants_max != 0)
         buf_printf(text,
-                   "\nits descendants keep what still fits; if there are more than %llu, all end",
+                   "\nif this narrows it, descendants keep what still fits, or all end if there "
+                   "are over %llu",
                    (unsigned long long)amendment->descendants_max);
     else if (may_narrow)
         buf_text(text, "\nif this takes anything away, all its descendants end");
@@ -96,7 +97,8 @@ static void describe_amendment(const struct payload_CapabilityAmended *amendment
 static void describe_revocation(const struct payload_CapabilityRevoked *revoked, struct buf *text)
 {
     buf_printf(text, "REVOKE %.*s and all below it; %s", TEXT(revoked->capability_id),
-               revoked->release_leases != 0 ? "END their leases" : "their leases continue");
+               revoked->release_leases != 0 ? "END their leases"
+                                            : "their leases last until they expire");
 }
 
 static void describe_assignment(const struct payload_MemberAssigned *assigned, struct buf *text)

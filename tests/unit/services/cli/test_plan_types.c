@@ -118,7 +118,7 @@ static const struct object_row {
      "",
      .creator = 2},
     {{ONE LOCKS, {{A}}, .acts = "ObjectsTransacted "}, "a", 1, .named = "s/1"},
-    {{ONE LOCKS, {{A}}, .said = "no typed object"}, "a", 1, .named = "s/2"},
+    {{ONE LOCKS, {{A}}, .said = "no object"}, "a", 1, .named = "s/2"},
     {{ONE LOCKS, {{A}}, .has_rules_5 = true, .said = "version 6"}, "", 1, .releases = true},
 };
 
