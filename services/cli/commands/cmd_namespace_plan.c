@@ -5,6 +5,7 @@
 #include "services/cli/cluster/known_members.h"
 #include "services/cli/consortium/plan_report.h"
 #include "services/cli/consortium/snapshot_objects.h"
+#include "services/cli/governance/board_client.h"
 #include "services/cli/governance/decide.h"
 #include "services/cli/governance/proposal_report.h"
 #include "services/cli/output/output_json.h"
@@ -57,6 +58,24 @@ static enum apm_err check_size(const struct acts *acts, struct bundle_limits lim
     return APM_ERR_TOO_LARGE;
 }
 
+/* A plan that is repeated within a minute would get the id of the one that was just withdrawn. */
+static void add_withdrawn(const struct invocation *invocation, struct board *board)
+{
+    struct board *known = NULL;
+
+    if (board->voids == NULL || !has_option(invocation, OPTION_approve_with) ||
+        has_option(invocation, OPTION_output) || !board_is_here(invocation) ||
+        board_read(invocation, &known, &(struct command_error){0}) != APM_OK)
+        return;
+    for (uint32_t i = 0; i < known->n; i++) {
+        if (known->list[i].is_withdrawn) {
+            board->list[board->n++] = known->list[i];
+            known->list[i].proposal = NULL;
+        }
+    }
+    board_destroy(&known);
+}
+
 static enum apm_err make_proposal(const struct invocation *invocation, const struct plan *plan,
                                   const struct genesis *genesis, struct proposal **ret_proposal,
                                   struct command_error *error)
@@ -73,6 +92,7 @@ static enum apm_err make_proposal(const struct invocation *invocation, const str
     board->chain = genesis->chain;
     board->electors = snapshot->electors;
     board->voids = json_incref(snapshot->voids);
+    add_withdrawn(invocation, board);
     const enum apm_err err = decide_draft(invocation, board, event, ret_proposal, error);
     board_destroy(&board);
     json_decref(event);

@@ -209,7 +209,8 @@ static json_t *report_json(const struct proposal *proposal)
     return json;
 }
 
-static void print_fields(const struct proposal *proposal)
+/* A binding is judged by today's T0 keys, so it says nothing about a proposal that is over. */
+static void print_fields(const struct proposal *proposal, bool is_over)
 {
     char change[CHANGE_TEXT_BYTES], support[CHANGE_TEXT_BYTES], expiry[32];
 
@@ -221,7 +222,7 @@ static void print_fields(const struct proposal *proposal)
     print_wrapped("change", change);
     acts_print(&proposal->acts, NULL);
     print_field("expires", "%s", expiry);
-    if (proposal_rules(proposal) == 0)
+    if (proposal_rules(proposal) == 0 && !is_over)
         print_field("bound to", "%s", binding_text(proposal));
     print_field("approvals", "%s", support);
     print_approvals(proposal);
@@ -237,7 +238,7 @@ void proposal_report(const struct invocation *invocation, const struct proposal 
         json_decref(json);
         return;
     }
-    print_fields(proposal);
+    print_fields(proposal, false);
     if (file != NULL)
         print_doubt(proposal);
     proposal_report_next(proposal, file);
@@ -260,7 +261,7 @@ enum apm_err proposal_review(const struct invocation *invocation, const struct p
     if (proposal->acts.n == 0 || has_option(invocation, OPTION_yes) || say_is_json(invocation) ||
         !confirm_has_person(invocation))
         return APM_OK;
-    print_fields(proposal);
+    print_fields(proposal, false);
     (void)fflush(stdout);
     return confirm(invocation, "your signature approves all these acts", ret_error);
 }
@@ -276,10 +277,15 @@ void proposal_report_notice(const struct invocation *invocation, const struct bo
         json_decref(json);
         return;
     }
-    print_fields(notice->proposal);
+    const enum proposal_state state = board_state(board, notice);
+    print_fields(notice->proposal, state == PROPOSAL_OVER || state == PROPOSAL_EXPIRED);
     print_field("proposed by", "%s", notice->author);
     print_field("state", "%s", proposal_state_text(board, notice));
-    const enum proposal_state state = board_state(board, notice);
+    if (state == PROPOSAL_OVER)
+        (void)printf("it was applied, or another change came first%s\n",
+                     void_list_has(board->voids, &notice->proposal->content)
+                         ? "; T0 has also voided it"
+                         : "");
     if (state != PROPOSAL_OPEN && !board_is_stuck(board, notice)) {
         (void)printf("nothing is left to approve%s\n",
                      state == PROPOSAL_WITHDRAWN || state == PROPOSAL_EXPIRED
