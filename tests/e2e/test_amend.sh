@@ -55,6 +55,13 @@ for options in '' '--reset rights' '--reset ttl --ttl 1h' '--right lease'; do
     expect 64 as acme capability amend w "${words[@]}"
 done
 
+must as acme capability grant lead --grantee idle.pem --right '*/*' --prefix acme/x --ttl 1h
+must as idle capability grant hand --grantee worker.pem --right 'lease/*' --prefix acme/x
+expect 0 as acme capability amend lead --ttl 2h
+says 'keep the old end: 1.* amend hand --reset ttl'
+expect 1 as acme capability amend hand --ttl 3h
+says 'allows only .*, until '
+
 # ---- a plan narrows the shared prefix, while its member rotates ten times ----
 
 sed -i 's|prefix: locks/|prefix: more/, rights: lease/*}, {prefix: locks/new/|' kernel.yaml
@@ -86,6 +93,21 @@ rotate bob
 must as bolt capability revoke @bolt:ship.vote
 expect 0 as acme namespace plan kernel.yaml --json
 shows '.changes == [] and any(.warnings[]; test("stays revoked"))'
+
+# ---- a withdrawn plan is proposed again, and T0 deletes a plain object ----
+
+must as bolt object put bolt/conf 1
+ending=(apm2 namespace plan kernel.yaml --end-object bolt/conf --json --approve-with)
+expect 0 "${ending[@]}" "${T0_KEYS[0]}"
+withdrawn=$(jq -r .id out)
+must apm2 governance withdraw "$withdrawn"
+expect 0 "${ending[@]}" "${T0_KEYS[0]}"
+shows ".id != \"$withdrawn\""
+must "${ending[@]}" "${T0_KEYS[@]}"
+expect 1 as bolt object get bolt/conf
+expect 0 apm2 governance show "$withdrawn"
+lacks 'bound to' out
+grep -q 'another change came first' out || fail "the state is not explained: $(<out)"
 
 # ---- a gateway's caller keeps its capability, and one that has expired gets a new one ----
 

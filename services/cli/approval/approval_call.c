@@ -40,8 +40,8 @@ static enum apm_err explain_failure(const struct apm2_approval_task *task,
                      "only an approved request is cancelled; vote with `apm2 approval deny`");
     else if (code == OUTCOME_VOTE_REVOKED)
         command_hint(
-            error,
-            "the policy's owner can undo that with `apm2 approval policy POLICY --reinstate KEY`");
+            error, "the policy's owner can undo that with `apm2 approval policy POLICY --reinstate "
+                   "KEY`, or a consortium with `apm2 namespace plan FILE --reinstate KEY`");
     else if (code == OUTCOME_VOTE_NOT_APPROVER)
         command_hint(error, "add --key with a key that `apm2 approval show %s%s%s` lists", task->id,
                      flag, space);

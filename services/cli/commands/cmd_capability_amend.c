@@ -9,6 +9,7 @@
 #include "common/pure/governance/rules.h"
 #include "services/cli/approval/policy_warning.h"
 #include "services/cli/consortium/effects.h"
+#include "services/cli/lease/lease_text.h"
 #include "services/cli/line/confirm.h"
 #include "services/cli/line/parse_value.h"
 #include "services/cli/output/output_json.h"
@@ -91,6 +92,29 @@ static json_t *list_voting(const struct forecast *forecast)
     return voting;
 }
 
+/* Most descendants have inherited their expiry, and users expect it to move along. */
+static void note_earlier_ends(const struct forecast *forecast, const struct held *amended)
+{
+    const uint64_t end_ms = forecast_of(forecast, amended)->terms.expires_at_ms;
+    const struct held *example = NULL;
+    size_t n = 0;
+
+    if (amended->expires_ms == 0 || (end_ms != 0 && end_ms <= amended->expires_ms))
+        return;
+    for (size_t i = 0; i < forecast->snapshot->n_held; i++) {
+        const struct held *held = &forecast->snapshot->held[i];
+        if (held->is_live && text_eq(held->parent, amended->id) &&
+            held->expires_ms == amended->expires_ms && n++ == 0)
+            example = held;
+    }
+    if (example != NULL)
+        (void)fprintf(
+            stderr,
+            "apm2: note: children that keep the old end: %zu. Extend each before then, "
+            "and its own children after it, as in: apm2 capability amend %s --reset ttl\n",
+            n, example->id);
+}
+
 /* Prints the effects, and asks at a terminal if there are any. */
 static enum apm_err show(const struct invocation *invocation, const struct forecast *forecast,
                          struct command_error *error)
@@ -109,6 +133,8 @@ static enum apm_err show(const struct invocation *invocation, const struct forec
     else if (n > 0)
         (void)printf("\n");
     (void)fflush(stdout);
+    if (!say_is_json(invocation))
+        note_earlier_ends(forecast, snapshot_find(forecast->snapshot, invocation->args[0]));
     policy_warn_of_amendment(invocation, voting);
     const bool asks = !is_dry && n + json_object_size(voting) > 0 && confirm_has_person(invocation);
     json_decref(report);
@@ -140,10 +166,13 @@ static enum apm_err predict(struct forecast *forecast,
     if (!capability_terms_amend(&amended, asked, limit, clock_wall_ms()))
         return command_fail(error, APM_ERR_USAGE, "--right: expected names like lease/issue");
     if (!capability_terms_cover(limit, &amended)) {
+        char end[LEASE_TIME_BYTES] = "";
+        if (parent->expires_ms != 0)
+            lease_time_text(parent->expires_ms, end);
         (void)command_fail(error, APM_ERR_REJECTED,
-                           "CAPABILITY_NOT_SUBSET: the parent %s allows only %s below \"%s\"%s",
+                           "CAPABILITY_NOT_SUBSET: the parent %s allows only %s below \"%s\"%s%s",
                            parent->id, parent->terms.rights, parent->terms.prefix,
-                           parent->expires_ms != 0 ? ", and it expires" : "");
+                           parent->expires_ms != 0 ? ", until " : "", end);
         command_hint(error,
                      "have the parent amended first; `apm2 capability list` shows its terms");
         return APM_ERR_REJECTED;

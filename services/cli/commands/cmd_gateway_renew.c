@@ -134,6 +134,15 @@ static int amend(const struct caller_folder *folder, const struct caller_file *f
     return code;
 }
 
+static int refuse_expired(const struct invocation *invocation, const char *name)
+{
+    struct command_error error = {0};
+
+    (void)command_fail(&error, APM_ERR_REJECTED, "CAPABILITY_EXPIRED: %s has expired", name);
+    command_hint(&error, "repeat this with a new end, as in --ttl 90d");
+    return say_error(invocation, &error);
+}
+
 static int renew(const struct caller_folder *folder, struct caller_file *file, json_t *row)
 {
     const struct invocation *invocation = folder->invocation;
@@ -152,6 +161,8 @@ static int renew(const struct caller_folder *folder, struct caller_file *file, j
              text_eq(json_text(row, "state"), "live") &&
              (parent == NULL || text_eq(parent, json_text(row, "parent"))))
         code = amend(folder, file, row, parameters);
+    else if (text_eq(json_text(row, "state"), "expired") && !has_option(invocation, OPTION_ttl))
+        code = refuse_expired(invocation, file->name);
     else
         code = replace(folder, file, row);
     json_decref(body);

@@ -232,7 +232,8 @@ static void complain(struct kept_lease *lease)
         report_renewal(lease);
         (void)fprintf(stderr,
                       "apm2: the lease on %s is not renewed; if its key was replaced, put the new "
-                      "one in the old one's place. If its capability was revoked, the lease may "
+                      "one in the old one's place. Otherwise its capability has expired, or was "
+                      "narrowed or revoked; after a revocation the lease may "
                       "have ended already\n",
                       resource);
     } else if (!attempt->held_state.is_refused && attempt->has_complained) {
