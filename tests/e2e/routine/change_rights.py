@@ -7,7 +7,7 @@ import pathlib
 from consortium import Process, repeated, require, until
 
 ORDER = pathlib.Path(__file__).resolve().parents[3] / "docs/examples/order.json"
-REVOKED = "capability was revoked"
+REVOKED = "UNKNOWN_ACTOR(?s:.*)revoked"
 
 # ---- plans ----
 
