@@ -444,7 +444,7 @@ struct table_rows tables_authors(struct tables *tables)
 {
     static const char sql[] =
         "SELECT author, '', '', coalesce(sum(bytes) FILTER (WHERE standing = 2), 0)::bigint FROM "
-        "feed GROUP BY author ORDER BY max(hlc_max) DESC LIMIT $1::bigint";
+        "feed GROUP BY author ORDER BY max(hlc_max) DESC, author COLLATE \"C\" LIMIT $1::bigint";
 
     return tables_read(tables, TABLES_SQL(sql, db_u64(VALIDATORS_MAX)));
 }

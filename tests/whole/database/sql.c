@@ -77,8 +77,9 @@ void sql_keep_distinct(struct sql_call *call, uint64_t limit)
 static int by_last_cell_descending(const void *left, const void *right)
 {
     const struct tuple *a = left, *b = right;
+    const int order = cells_cmp(&b->at[b->n - 1], &a->at[a->n - 1], 1);
 
-    return cells_cmp(&b->at[b->n - 1], &a->at[a->n - 1], 1);
+    return order != 0 ? order : by_first_cell(left, right);
 }
 
 void sql_keep_highest(struct sql_call *call, uint64_t limit)

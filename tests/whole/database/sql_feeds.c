@@ -262,7 +262,8 @@ static void get_authors(struct sql_call *call)
         bool is_newest = true;
         EACH_ROW (other, *feeds)
             is_newest &= !span_eq((*other)->at[FEED_AUTHOR], f[FEED_AUTHOR]) ||
-                         number_in(*other, FEED_HLC) <= cell_number(f[FEED_HLC]);
+                         number_in(*other, FEED_HLC) < cell_number(f[FEED_HLC]) ||
+                         (number_in(*other, FEED_HLC) == cell_number(f[FEED_HLC]) && other <= row);
         if (is_newest)
             sql_emit(call, TUPLE(f[FEED_AUTHOR], NO_BYTES, NO_BYTES, cell_of(0), f[FEED_HLC]));
     }
@@ -387,7 +388,7 @@ const struct sql_statement sql_feeds[] = {
     {"^WITH stretch AS", get_chunk, T_RECORD, 0},
     {"^SELECT '', record, hash, seq", get_records, T_RECORD, 0},
     {"^SELECT '', head FROM feed_head", get_head, T_HEAD, SQL_RARE},
-    {"^SELECT author, ''", get_authors, T_FEED, SQL_TIES},
+    {"^SELECT author, ''", get_authors, T_FEED, 0},
     {"^INSERT INTO feed_head (feed, size, root, head, frontier", mark_anchored, T_HEAD, 0},
     {"^WITH due AS (SELECT h.*", raise_floor, T_FEED, 0},
     {"^WITH due AS (SELECT feed, floor", drop_records, T_FEED, 0},
