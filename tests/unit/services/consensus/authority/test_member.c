@@ -48,6 +48,12 @@ START_TEST(the_root_takes_no_lease)
     EXPECT(authority_admit(world->authority, world->bundles, world->height + 1).code, NO_RIGHT);
     (void)world_apply(world);
     EXPECT(root_does(world, EVENT(LeaseIssued, text("r"), text("h"), .ttl_ms = 1)), NO_RIGHT);
+
+    /* A malformed act is refused as that, and not for its type. */
+    begin_acts(world);
+    world_raw(world, text("no event"));
+    approve_acts(world, next_number(world), 2);
+    EXPECT(authority_admit(world->authority, world->bundles, world->height + 1).code, BAD_PAYLOAD);
 }
 END_TEST
 
