@@ -4,6 +4,7 @@ import pathlib
 import re
 import time
 
+from change_gateways import restart_gateways
 from consortium import Process, repeated, require, until
 
 RULES = pathlib.Path(__file__).resolve().parents[3] / "common/pure/governance/rules.h"
@@ -203,7 +204,7 @@ def recover(site):
     site.await_nodes()
 
 
-def recover_after_pause(drill):
+def pause_and_recover(drill):
     site = drill.site
     with drill.recovery():
         for node in site.nodes:
@@ -213,6 +214,14 @@ def recover_after_pause(drill):
             lambda: len({site.status(node)["height"] for node in site.nodes * 2}) == 1,
         )
         recover(site)
+
+
+def recover_after_pause(drill):
+    """The history that the gateways then load reaches back across two jumps of the revisions."""
+    for _ in range(2):
+        pause_and_recover(drill)
+        drill.settle()
+    restart_gateways(drill)
 
 
 def lose_all_keys(site):

@@ -35,6 +35,7 @@ gateway_urls: "{", ".join(sorted(urls, key=lambda url: url != self.url))}"
     def finish_loading(self):
         self.slowness.unlink()
         until(f"the gateway at {self.host} is ready", self.is_ready)
+        require("history_not_loaded" not in self.process.said(), f"{self.process.name} has no past")
 
     def stop(self):
         self.process.child.terminate()

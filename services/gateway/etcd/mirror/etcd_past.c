@@ -101,6 +101,10 @@ static void on_failure(struct etcd_past *past, struct etcd_follower *follower,
     } else if (is_pruned) { /* the library cannot always tell where the history begins */
         past->low = past->oldest = past->low + (past->high - past->low + 1) / 2;
         wake(past);
+    } else if (is_cut && past->phase == ETCD_PAST_REPLAYING) {
+        /* It began among the revisions that a recovery has skipped. */
+        past->low += (past->high - past->low + 1) / 2;
+        wake(past);
     } else if (is_cut && past->phase == ETCD_PAST_SEARCHING && past->low > past->oldest) {
         past->low = past->oldest;
         wake(past);
