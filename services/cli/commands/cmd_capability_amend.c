@@ -241,7 +241,7 @@ static enum apm_err prepare(const struct invocation *invocation, const struct sn
         forecast_descendants_max(held->n_below, DESCENDANTS_PAID_MIN, snapshot->block_cost_max));
     struct event_draft *draft = mem_new(1, sizeof(*draft));
     struct forecast forecast = forecast_begin(snapshot);
-    union event_payload asked;
+    union event_payload asked = {.CapabilityAmended = {.descendants_max = 0}};
     if (decode(payload, draft, &asked, error) == APM_OK &&
         predict(&forecast, &asked.CapabilityAmended, held, error) == APM_OK)
         (void)show(invocation, &forecast, error);
