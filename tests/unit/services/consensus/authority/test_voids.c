@@ -218,7 +218,8 @@ END_TEST
 START_TEST(a_validator_or_any_actor_submits_it)
 {
     struct world *world = world_under(RULES_VOIDING);
-    union event_payload payload = {.CapabilityGranted = {text("outsider"), actor_key(5)}};
+    union event_payload payload = {
+        .CapabilityGranted = {text("outsider"), .subject = actor_key(5)}};
 
     add_rights(&payload.CapabilityGranted.rights, "lease/issue");
     ck_assert_int_eq(world_do_in(world, "payments", 0, EVENT_CapabilityGranted, &payload),
