@@ -12,7 +12,7 @@ struct rotation_plan {
     json_t *payload;
 };
 
-/* Who and where it is stays as it was. A node of another host has no settings here. */
+/* The id and the address stay as they were. A node of another host has no settings here. */
 static enum apm_err read_card(const struct invocation *invocation, const json_t *row,
                               struct card *ret_card, struct command_error *error)
 {

@@ -71,7 +71,7 @@ void seats_describe(const struct seats *seats, char *ret_text, size_t capacity);
 /* Fails with this text, followed by what was observed of each node that is in trouble. */
 void seats_fail(const struct seats *seats, enum apm_err err, const char *text,
                 struct apm2_error_detail *ret_detail);
-/* Who does not answer during an outage, and what the user can do. */
+/* The validators that do not answer during an outage, and what the user can do. */
 void seats_explain_outage(const struct seats *seats, struct apm2_error_detail *ret_detail);
 /* Why nothing could be sent. */
 void seats_explain_unsent(const struct seats *seats, struct apm2_error_detail *ret_detail);
