@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: b7c269155b2758e3
+# Made from the chart by deploy/helm/generate. Digest: 8d8acfa064d6eb72
 ---
 # Source: apm2/templates/network.yaml
 # Peers and clients may be anywhere: their keys are checked.

@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: c7f5bb29dcebca8c
+# Made from the chart by deploy/helm/generate. Digest: 5c07d1907286335b
 ---
 # Source: apm2/templates/toolbox.yaml
 # A client inside the cluster. No validator's pod needs an operator's key.
