@@ -84,7 +84,15 @@ def restore_schemas(drill):
 
 
 def anchor_observations(drill):
-    drill.site.on_node(drill.site.any_node(), "observe anchor", "--timeout", "60s")
+    site, node = drill.site, drill.site.any_node()
+
+    def is_anchored():
+        """A validator that has only just joined refuses until it has the observations."""
+        done = site.attempt(site.dir, "observe anchor", "--node", node, "--timeout", "60s")
+        require(done.returncode == 0 or "the anchored observations" in done.stderr, done.stderr)
+        return done.returncode == 0
+
+    until(f"{node} has an anchor made", is_anchored, pause_s=1)
 
 
 # ---- the ledger ----
