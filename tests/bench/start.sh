@@ -59,12 +59,21 @@ start_end() {
     rm -rf "$dir/baseline"
 }
 
+start_anew() {
+    ours_end
+    rm -rf "$dir/c"
+    size_begin_ours --parameter "room=${mib}MiB"
+}
+
 start_after_import() {
+    local run
     ETCD_QUOTA_BACKEND_BYTES=$((8 << 30)) gateway_begin_etcd
     [[ -v host_of[etcd] ]] || return 0
     store_run etcd fill >/dev/null
-    on_both size_begin_ours --parameter "room=${mib}MiB"
-    on_both timed import start_import
+    for ((run = 1; run <= runs; run++)); do
+        on_both start_anew
+        on_both timed import start_import
+    done
     end_servers
     start_gateways imported
     start_end
