@@ -109,7 +109,7 @@ cli_sources = files(
   'etcd/caller_read.c', 'etcd/caller_write.c', 'etcd/etcd_link.c', 'etcd/etcd_read.c',
   'etcd/etcd_write.c', 'etcd/import_check.c', 'etcd/import_room.c', 'etcd/move.c',
   'etcd/move_plan.c', 'etcd/move_progress.c', 'etcd/move_scope.c', 'etcd/move_snapshot.c',
-  'etcd/move_spool.c', 'etcd/etcd_answer.c',
+  'etcd/move_spool.c', 'etcd/etcd_answer.c', 'etcd/move_pages.c',
   'commands/cmd_fence_run.c', 'commands/cmd_help.c',
   'commands/cmd_key_list.c', 'commands/cmd_key_new.c', 'commands/cmd_key_public.c',
   'commands/cmd_key_rotate.c',

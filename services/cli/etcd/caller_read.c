@@ -6,19 +6,21 @@
 #include "common/platform/json/json_field.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/etcd/etcd_term.h"
+#include "services/cli/etcd/move_pages.h"
 #include "services/cli/submit/submitter.h"
 
 #define MARK_NAME "!!importing"
 #define ASK_TIMEOUT_MS 30000u
 #define FIRST_PAGE_KEYS 16u
 #define PAGE_KEYS_MAX 10000u
-#define PAGE_BYTES ((size_t)8 * MIB)
+#define PAGE_BYTES ((size_t)3 * MIB)
 #define PAGE_BYTES_MAX (4 * PAGE_BYTES)
 
 struct caller_reading {
     struct move *move;
     struct move_snapshot *snapshot;
     struct command_error *error;
+    struct move_pages *pages; /* NULL: it is the only reader */
 };
 
 struct etcd_name caller_read_mark_name(const struct move *move)
@@ -99,11 +101,14 @@ static struct apm2_objects *list(struct caller_reading *reading, struct apm2_sel
     selection.size = sizeof(selection);
     if (reading->error->err != APM_OK)
         return NULL;
-    if (!apm2_objects_list(move->reading.session, &selection, &found, &why)) {
+    move_pages_pause(reading->pages);
+    const bool is_listed = apm2_objects_list(move->reading.session, &selection, &found, &why);
+    move_pages_resume(reading->pages);
+    if (!is_listed) {
         (void)command_fail_detail(reading->error, &why);
         return NULL;
     }
-    reading->snapshot->revision = found->revision;
+    reading->snapshot->revision = max_u64(reading->snapshot->revision, found->revision);
     if (move->way->between != NULL)
         move->way->between(move, reading->error);
     return found;
@@ -137,18 +142,29 @@ static size_t add_page(struct caller_reading *reading, const struct apm2_objects
     return min_u64(min_u64(4 * n_asked, PAGE_KEYS_MAX), 1 + n_asked * PAGE_BYTES / size);
 }
 
-/* The names give each page its bounds, since validators count all objects up to a range's end. */
-static void read_values(struct caller_reading *reading, const struct apm2_objects *names,
-                        const char *end)
-{
-    size_t n_asked = FIRST_PAGE_KEYS;
+/* The names of a range, whose values are to be read. */
+struct named_range {
+    const struct caller_reading *reading;
+    const struct apm2_objects *names;
+    const char *end;
+    size_t n_before; /* keys of earlier ranges */
+};
 
-    for (size_t at = 0; at < names->n && reading->error->err == APM_OK;) {
-        const size_t next = min_u64(at + n_asked, names->n);
-        struct apm2_objects *page = list(
-            reading, (struct apm2_selection){.from = names->list[at]->name,
-                                             .to = next < names->n ? names->list[next]->name : end,
-                                             .bytes_max = PAGE_BYTES_MAX});
+/* The names give each page its bounds, since validators count all objects up to a range's end.
+ * Returns how many keys the next page should have. */
+static size_t read_slice(struct caller_reading *reading, const struct named_range *range,
+                         struct move_slice slice)
+{
+    const struct apm2_objects *names = range->names;
+    size_t n_asked = slice.end - slice.first;
+
+    for (size_t at = slice.first; at < slice.end && reading->error->err == APM_OK;) {
+        const size_t next = min_u64(at + n_asked, slice.end);
+        struct apm2_objects *page =
+            list(reading, (struct apm2_selection){.from = names->list[at]->name,
+                                                  .to = next < names->n ? names->list[next]->name
+                                                                        : range->end,
+                                                  .bytes_max = PAGE_BYTES_MAX});
         if (page != NULL) {
             n_asked = add_page(reading, page, next - at);
             at = next;
@@ -157,8 +173,23 @@ static void read_values(struct caller_reading *reading, const struct apm2_object
             n_asked = (n_asked + 7) / 8;
         }
         apm2_objects_free(&page);
-        move_progress_show(&reading->move->progress, at, names->n, "keys read from the caller");
+        move_progress_show(&reading->move->progress, reading->snapshot->n_keys - range->n_before,
+                           names->n, "keys read from the caller");
     }
+    return n_asked;
+}
+
+static void read_values(const void *context, struct move_pages *pages, struct command_error *error)
+{
+    const struct named_range *range = context;
+    struct caller_reading reading = *range->reading;
+    size_t n_asked = FIRST_PAGE_KEYS;
+    struct move_slice slice;
+
+    reading.error = error;
+    reading.pages = pages;
+    while (error->err == APM_OK && move_pages_take(pages, n_asked, &slice))
+        n_asked = read_slice(&reading, range, slice);
 }
 
 static void read_range(struct caller_reading *reading, const struct move_range *keys)
@@ -176,7 +207,9 @@ static void read_range(struct caller_reading *reading, const struct move_range *
     if (names != NULL && reading->snapshot->depth == MOVE_NAMES)
         (void)add_page(reading, names, 0);
     else if (names != NULL)
-        read_values(reading, names, end);
+        move_pages_read(names->n, read_values,
+                        &(struct named_range){reading, names, end, reading->snapshot->n_keys},
+                        reading->error);
     apm2_objects_free(&names);
 }
 

@@ -388,13 +388,25 @@ enum apm_err etcd_link_open(const struct invocation *invocation, const char *url
     return link->user != NULL ? sign_in(link, ret_error) : APM_OK;
 }
 
+struct etcd_link etcd_link_another(const struct etcd_link *original)
+{
+    struct etcd_link link = *original;
+
+    link.is_another = true;
+    link.peer.handle = NULL;
+    link.peer.authorization = link.token = link.token != NULL ? mem_strdup(link.token) : NULL;
+    return link;
+}
+
 void etcd_link_close(struct etcd_link *link)
 {
+    http_peer_close(&link->peer);
+    free(link->token);
+    if (link->is_another)
+        return;
     OPENSSL_free(link->host);
     OPENSSL_free(link->port);
-    http_peer_close(&link->peer);
     BIO_free(link->authority);
     BIO_free(link->certificate);
     BIO_free(link->key);
-    free(link->token);
 }

@@ -4,6 +4,7 @@
 
 #include "common/platform/os/log.h"
 #include "common/platform/os/mem.h"
+#include "services/cli/etcd/move_pages.h"
 
 #define FIRST_PAGE_KEYS 16u
 #define PAGE_NAMES_MAX 20000u
@@ -19,8 +20,10 @@ struct etcd_reading {
     struct move *move;
     struct move_snapshot *snapshot;
     struct command_error *error;
+    struct etcd_link *link;
+    struct move_pages *pages; /* NULL: it is the only reader */
     json_t *mark_key;
-    struct buf key, value; /* room to decode them */
+    struct buf *key, *value; /* room to decode them */
 };
 
 json_t *etcd_read_mark_key(const struct move *move)
@@ -35,8 +38,10 @@ json_t *etcd_read_mark_key(const struct move *move)
 static json_t *call(const struct etcd_reading *reading, const char *path, json_t *request)
 {
     struct move *move = reading->move;
-    json_t *answer = etcd_link_call(&move->link, path, request, reading->error);
 
+    move_pages_pause(reading->pages);
+    json_t *answer = etcd_link_call(reading->link, path, request, reading->error);
+    move_pages_resume(reading->pages);
     if (answer != NULL && move->way->between != NULL)
         move->way->between(move, reading->error);
     return answer;
@@ -57,7 +62,7 @@ static size_t count_keys_outside(struct etcd_reading *reading, const json_t *key
     for (size_t i = 0; i < json_array_size(keys); i++) {
         json_t *item = json_pack("{s:O}", "key", json_array_get(keys, i));
         n += !move_scope_has(&reading->move->scope,
-                             etcd_link_bytes(item, "key", &reading->key, reading->error));
+                             etcd_link_bytes(item, "key", reading->key, reading->error));
         json_decref(item);
     }
     return n;
@@ -66,7 +71,7 @@ static size_t count_keys_outside(struct etcd_reading *reading, const json_t *key
 /* etcd lists a lease's keys only to a user who may read them all. */
 static void read_lease(struct etcd_reading *reading, int64_t id, bool asks_for_sharing)
 {
-    const struct etcd_link *link = &reading->move->link;
+    const struct etcd_link *link = reading->link;
     json_t *found = ask_for_lease(reading, id, asks_for_sharing);
     const bool is_denied =
         asks_for_sharing && etcd_link_excuse(link, ETCD_REFUSAL_PERMISSION, reading->error);
@@ -126,8 +131,8 @@ static void add_key(struct etcd_reading *reading, const json_t *kv)
     const struct move_key facts = {.created = (uint64_t)etcd_link_number(kv, "create_revision"),
                                    .modified = (uint64_t)etcd_link_number(kv, "mod_revision"),
                                    .lease = etcd_link_number(kv, "lease")};
-    const struct span pair[2] = {etcd_link_bytes(kv, "key", &reading->key, reading->error),
-                                 etcd_link_bytes(kv, "value", &reading->value, reading->error)};
+    const struct span pair[2] = {etcd_link_bytes(kv, "key", reading->key, reading->error),
+                                 etcd_link_bytes(kv, "value", reading->value, reading->error)};
 
     if (json_equal(json_object_get(kv, "key"), reading->mark_key))
         reading->snapshot->mark = (struct move_mark){facts.modified, hash_bytes(pair[1])};
@@ -145,9 +150,9 @@ static void add_page(struct etcd_reading *reading, const json_t *page)
 
 static json_t *key_after(struct etcd_reading *reading, const json_t *kv)
 {
-    (void)etcd_link_bytes(kv, "key", &reading->key, reading->error);
-    (void)buf_char(&reading->key, 0);
-    return etcd_link_of_bytes(buf_span(&reading->key));
+    (void)etcd_link_bytes(kv, "key", reading->key, reading->error);
+    (void)buf_char(reading->key, 0);
+    return etcd_link_of_bytes(buf_span(reading->key));
 }
 
 /* ---- pages ---- */
@@ -183,17 +188,17 @@ static json_t *next_page(struct etcd_reading *reading, struct pager *pager)
     json_t *page = NULL;
 
     for (;; pager->n_asked /= 2) {
-        page =
-            call(reading, "kv/range",
-                 json_pack("{s:O, s:O, s:I, s:b}", "key", pager->from, "range_end", pager->end,
-                           "limit", (json_int_t)pager->n_asked, "keys_only", pager->omits_values));
+        page = call(reading, "kv/range",
+                    json_pack("{s:O, s:o, s:I, s:b}", "key", pager->from, "range_end",
+                              json_copy(pager->end), "limit", (json_int_t)pager->n_asked,
+                              "keys_only", pager->omits_values));
         if (pager->n_asked == 1 ||
-            !etcd_link_excuse(&reading->move->link, ETCD_REFUSAL_LARGE_ANSWER, reading->error))
+            !etcd_link_excuse(reading->link, ETCD_REFUSAL_LARGE_ANSWER, reading->error))
             break;
     }
     const json_t *kvs = json_object_get(page, "kvs");
     const size_t n = json_array_size(kvs);
-    reading->snapshot->revision = etcd_link_revision(page);
+    reading->snapshot->revision = max_u64(reading->snapshot->revision, etcd_link_revision(page));
     json_decref(pager->from);
     pager->from = n > 0 && json_is_true(json_object_get(page, "more"))
                       ? key_after(reading, json_array_get(kvs, n - 1))
@@ -202,29 +207,66 @@ static json_t *next_page(struct etcd_reading *reading, struct pager *pager)
     return page;
 }
 
-/* For each page, etcd counts all keys up to the range's end. The many pages of values therefore
- * end where one large page of names has ended. */
+/* One large page of names, whose values are to be read. */
+struct section {
+    const struct etcd_reading *reading;
+    const json_t *names;
+    json_t *end;
+    size_t n_all; /* of the range and those before it */
+};
+
+static json_t *bound_at(const struct section *section, size_t at)
+{
+    const json_t *kv = json_array_get(section->names, at);
+
+    return kv != NULL ? json_object_get(kv, "key") : section->end;
+}
+
+/* The names give each page its bounds, since etcd counts all keys up to a range's end. */
+static void read_values(const void *context, struct move_pages *pages, struct command_error *error)
+{
+    const struct section *section = context;
+    struct etcd_link link = etcd_link_another(section->reading->link);
+    struct etcd_reading reading = *section->reading;
+    struct pager values = {.n_asked = FIRST_PAGE_KEYS};
+    struct move_slice slice;
+
+    reading.error = error;
+    reading.link = &link;
+    reading.pages = pages;
+    while (error->err == APM_OK && move_pages_take(pages, values.n_asked, &slice)) {
+        values.from = json_copy(bound_at(section, slice.first));
+        values.end = bound_at(section, slice.end);
+        while (values.from != NULL && error->err == APM_OK) {
+            json_t *page = next_page(&reading, &values);
+            add_page(&reading, page);
+            json_decref(page);
+            move_progress_show(&reading.move->progress, reading.snapshot->n_keys, section->n_all,
+                               "keys read from etcd");
+        }
+        json_decref(values.from);
+    }
+    etcd_link_close(&link);
+}
+
 static void read_section(struct etcd_reading *reading, struct pager *names)
 {
     const struct move_snapshot *snapshot = reading->snapshot;
-    struct move_progress *progress = &reading->move->progress;
-    struct pager values = {.from = json_incref(names->from), .n_asked = FIRST_PAGE_KEYS};
     json_t *page = next_page(reading, names);
-    const size_t n_all = snapshot->n_keys + (size_t)etcd_link_number(page, "count");
+    const struct section section = {.reading = reading,
+                                    .names = json_object_get(page, "kvs"),
+                                    .end = names->from != NULL ? names->from : names->end,
+                                    .n_all =
+                                        snapshot->n_keys + (size_t)etcd_link_number(page, "count")};
 
     if (snapshot->depth == MOVE_NAMES) {
         add_page(reading, page);
-        move_progress_show(progress, snapshot->n_keys, n_all, "keys checked in etcd");
+        move_progress_show(&reading->move->progress, snapshot->n_keys, section.n_all,
+                           "keys checked in etcd");
+    } else {
+        move_pages_read(json_array_size(section.names), read_values, &section, reading->error);
     }
     json_decref(page);
-    values.end = names->from != NULL ? names->from : names->end;
-    while (snapshot->depth != MOVE_NAMES && values.from != NULL && reading->error->err == APM_OK) {
-        page = next_page(reading, &values);
-        add_page(reading, page);
-        json_decref(page);
-        move_progress_show(progress, snapshot->n_keys, n_all, "keys read from etcd");
-    }
-    json_decref(values.from);
 }
 
 static void read_range(struct etcd_reading *reading, const struct move_range *range)
@@ -242,21 +284,25 @@ static void read_range(struct etcd_reading *reading, const struct move_range *ra
 enum apm_err etcd_read(struct move *move, const struct move_snapshot *known,
                        struct move_snapshot *snapshot, struct command_error *ret_error)
 {
+    struct buf key, value;
     struct etcd_reading reading = {.move = move,
                                    .snapshot = snapshot,
                                    .error = ret_error,
+                                   .link = &move->link,
+                                   .key = &key,
+                                   .value = &value,
                                    .mark_key = etcd_read_mark_key(move)};
 
-    buf_init(&reading.key, DECODED_BYTES_MAX);
-    buf_init(&reading.value, DECODED_BYTES_MAX);
+    buf_init(&key, DECODED_BYTES_MAX);
+    buf_init(&value, DECODED_BYTES_MAX);
     if (known == NULL && move->scope.is_whole)
         read_all_leases(&reading);
     for (size_t i = 0; i < move->scope.n; i++)
         read_range(&reading, &move->scope.ranges[i]);
     read_named_leases(&reading, known);
     move_snapshot_complete(snapshot, move->prefix);
-    buf_release(&reading.key);
-    buf_release(&reading.value);
+    buf_release(&key);
+    buf_release(&value);
     json_decref(reading.mark_key);
     return ret_error->err;
 }
