@@ -55,6 +55,9 @@ void loop_remove_fd(struct loop *loop, int fd);
  * *is_used, which lives as long as the source; the loop clears it. */
 void loop_add_socket(struct loop *loop, void *socket, bool *is_used, struct loop_fn fn);
 void loop_remove_socket(struct loop *loop, void *socket);
+/* Until then (clock_mono_ms), the socket's messages do not wake the loop. They are reported in the
+ * first turn after it, before that turn's hooks. */
+void loop_rest_socket(struct loop *loop, void *socket, uint64_t until_ms);
 
 void loop_add_hook(struct loop *loop, struct loop_hook hook);
 void loop_remove_hook(struct loop *loop, void *arg);

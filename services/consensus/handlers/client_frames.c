@@ -268,6 +268,8 @@ bool client_frames_on_listener(void *arg, short revents)
     for (uint32_t i = 0; i < CLIENT_LISTENER_BUDGET && clock_mono_ms() < until_ms; i++) {
         switch (client_listener_receive(node->clients.listener, &message)) {
         case CLIENT_LISTENER_NOTHING:
+            loop_rest_socket(node->env->loop, client_listener_socket(node->clients.listener),
+                             read_rounds_gather_until_ms(&node->reads.rounds, clock_mono_ms()));
             return false;
         case CLIENT_LISTENER_REFUSED:
             metric_add(node->env->metrics, METRIC_client_refused_total, LABEL_malformed, 1);

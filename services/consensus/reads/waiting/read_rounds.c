@@ -120,6 +120,10 @@ bool read_rounds_turn(struct read_rounds *rounds, const struct read_position *po
 {
     bool must_send = false;
 
+    if (rounds->height != position->committed_height) {
+        rounds->height = position->committed_height;
+        rounds->height_ms = now_ms;
+    }
     if (rounds->is_timed && !is_asking(rounds))
         note_duration(rounds, now_ms);
     drop_old_epochs(rounds, position->epoch);
@@ -157,6 +161,15 @@ uint64_t read_rounds_deadline_ms(const struct read_rounds *rounds)
     if (rounds->wanted > rounds->last_number && rounds->n_settled < SETTLED_ROUNDS_MAX)
         return next_round_ms(rounds);
     return UINT64_MAX;
+}
+
+uint64_t read_rounds_gather_until_ms(const struct read_rounds *rounds, uint64_t now_ms)
+{
+    const uint64_t round_ms = next_round_ms(rounds);
+
+    if (rounds->n_served <= ROUND_PACE_BUSY_MS || now_ms < rounds->height_ms + ROUND_WRITERS_MS)
+        return 0;
+    return round_ms > now_ms + ROUND_PACE_MS ? round_ms : 0;
 }
 
 bool read_rounds_lacks_quorum(const struct read_rounds *rounds, uint64_t number)

@@ -24,6 +24,8 @@
 #define ROUND_PACE_BUSY_MS 8u
 /* A larger crowd may pause for a millisecond for each of its reads, up to this. */
 #define ROUND_PACE_MAX_MS 16u
+/* For so long after a block, more writes are expected, which must not wait for such a pause. */
+#define ROUND_WRITERS_MS 100u
 /* A question or an answer may be lost. */
 #define ROUND_RESEND_MS 100u
 
@@ -66,6 +68,7 @@ struct read_rounds {
     bool is_timed;               /* the last round's duration is not known yet */
     uint64_t quickest_ms;        /* of all rounds */
     uint64_t delays_ms;          /* beyond that, as a sum in which older rounds fade */
+    uint64_t height, height_ms;  /* the committed height, and when it was first seen */
 };
 
 void read_rounds_init(struct read_rounds *rounds, uint32_t n_validators, uint32_t self);
@@ -84,6 +87,10 @@ void read_rounds_answer(struct read_rounds *rounds, uint32_t from, uint64_t numb
 /* When read_rounds_turn has something to do again; UINT64_MAX: only after an answer, a new read
  * or an executed block. */
 uint64_t read_rounds_deadline_ms(const struct read_rounds *rounds);
+
+/* Until when the clients' requests may gather unread, so that the node wakes once for many. No read
+ * misses a round by it. 0: they are read as they come. */
+uint64_t read_rounds_gather_until_ms(const struct read_rounds *rounds, uint64_t now_ms);
 
 /* Why the read that joined with this number waits: for a quorum, or for this node itself. */
 bool read_rounds_lacks_quorum(const struct read_rounds *rounds, uint64_t number);

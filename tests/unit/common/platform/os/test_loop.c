@@ -186,6 +186,30 @@ START_TEST(a_socket_that_was_used_is_looked_at)
 }
 END_TEST
 
+START_TEST(a_resting_socket_is_reported_when_its_rest_ends)
+{
+    void *a, *b;
+    void *context = make_pair(&a, &b);
+    bool is_used;
+    loop_add_socket(loop, a, &is_used, into(&seen));
+    ck_assert_int_eq(zmq_send(b, "x", 1, 0), 1);
+    loop_rest_socket(loop, a, clock_mono_ms() + 3600000);
+    loop_turn(loop, 5);
+    ck_assert_int_eq(seen.calls, 0);
+
+    const uint64_t until_ms = clock_mono_ms() + 20;
+    loop_rest_socket(loop, a, until_ms);
+    take_the_news(a);
+    loop_turn(loop, CLOCK_NEVER);
+    ck_assert_uint_ge(clock_mono_ms(), until_ms);
+    ck_assert_int_eq(seen.calls, 1);
+    loop_remove_socket(loop, a);
+    zmq_close(a);
+    zmq_close(b);
+    zmq_ctx_term(context);
+}
+END_TEST
+
 static void on_turn(void *arg, uint64_t now_ms)
 {
     struct seen *mine = arg;
@@ -252,6 +276,7 @@ UNIT_MAIN("loop", fresh, NULL, {
     tcase_add_test_raise_signal(tc, the_same_descriptor_twice_is_our_bug, SIGABRT);
     tcase_add_test(tc, zeromq_messages_left_behind_come_again);
     tcase_add_test(tc, a_socket_that_was_used_is_looked_at);
+    tcase_add_test(tc, a_resting_socket_is_reported_when_its_rest_ends);
     tcase_add_test(tc, the_earliest_deadline_wakes_it);
     tcase_add_test(tc, signals_arrive_in_the_loop_only);
 })

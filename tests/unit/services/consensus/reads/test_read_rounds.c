@@ -270,6 +270,27 @@ START_TEST(only_many_readers_of_busy_validators_get_fewer_rounds)
 }
 END_TEST
 
+/* The pause is a millisecond for each read, and the answers take 2 ms. */
+START_TEST(requests_gather_only_for_a_crowd_without_writers)
+{
+    (void)run_round(100, 50, 0);
+    ck_assert_uint_eq(read_rounds_gather_until_ms(&rounds, 100), 0);
+    for (uint64_t ms = 200; ms < 500; ms += 100)
+        (void)run_round(ms, 50, 30);
+    ck_assert_uint_eq(run_round(500, 8, 2), 8);
+    ck_assert_uint_eq(read_rounds_gather_until_ms(&rounds, 502), 0);
+    ck_assert_uint_eq(run_round(600, 12, 2), 12);
+    ck_assert_uint_eq(read_rounds_gather_until_ms(&rounds, 602), 612);
+    ck_assert_uint_eq(read_rounds_gather_until_ms(&rounds, 612), 0);
+
+    stand_at(8);
+    ck_assert_uint_eq(run_round(700, 12, 2), 12);
+    ck_assert_uint_eq(read_rounds_gather_until_ms(&rounds, 702), 0);
+    ck_assert_uint_eq(run_round(800, 12, 2), 12);
+    ck_assert_uint_eq(read_rounds_gather_until_ms(&rounds, 802), 812);
+}
+END_TEST
+
 UNIT_MAIN("read_rounds", started, NULL, {
     tcase_add_test(tc, no_read_no_question);
     tcase_add_test(tc, a_quorum_with_this_node_answers);
@@ -284,4 +305,5 @@ UNIT_MAIN("read_rounds", started, NULL, {
     tcase_add_test(tc, a_new_epoch_asks_again);
     tcase_add_test(tc, unfinished_rounds_are_bounded);
     tcase_add_test(tc, only_many_readers_of_busy_validators_get_fewer_rounds);
+    tcase_add_test(tc, requests_gather_only_for_a_crowd_without_writers);
 })
