@@ -44,6 +44,7 @@ static void hint_to_empty(const struct move *move, struct command_error *error)
 }
 
 static const struct move_way way = {.is_import = true,
+                                    .is_source_unchanged = etcd_read_is_unchanged,
                                     .read_source = etcd_read,
                                     .read_target = caller_read,
                                     .write = caller_write,

@@ -199,6 +199,8 @@ static json_t *next_page(struct etcd_reading *reading, struct pager *pager)
     const json_t *kvs = json_object_get(page, "kvs");
     const size_t n = json_array_size(kvs);
     reading->snapshot->revision = max_u64(reading->snapshot->revision, etcd_link_revision(page));
+    if (reading->snapshot->first_revision == 0)
+        reading->snapshot->first_revision = reading->snapshot->revision;
     json_decref(pager->from);
     pager->from = n > 0 && json_is_true(json_object_get(page, "more"))
                       ? key_after(reading, json_array_get(kvs, n - 1))
@@ -207,12 +209,28 @@ static json_t *next_page(struct etcd_reading *reading, struct pager *pager)
     return page;
 }
 
+/* The names of a range, which are listed one page ahead of the values. */
+struct listing {
+    struct pager pager;
+    json_t *page; /* NULL: none is left, or it has not been read yet */
+    bool is_due;
+};
+
+static void list_ahead(struct etcd_reading *reading, struct listing *listing)
+{
+    if (!listing->is_due)
+        return;
+    listing->is_due = false;
+    listing->page = next_page(reading, &listing->pager);
+}
+
 /* One large page of names, whose values are to be read. */
 struct section {
     const struct etcd_reading *reading;
     const json_t *names;
     json_t *end;
     size_t n_all; /* of the range and those before it */
+    struct listing *listing;
 };
 
 static json_t *bound_at(const struct section *section, size_t at)
@@ -234,6 +252,7 @@ static void read_values(const void *context, struct move_pages *pages, struct co
     reading.error = error;
     reading.link = &link;
     reading.pages = pages;
+    list_ahead(&reading, section->listing);
     while (error->err == APM_OK && move_pages_take(pages, values.n_asked, &slice)) {
         values.from = json_copy(bound_at(section, slice.first));
         values.end = bound_at(section, slice.end);
@@ -249,36 +268,57 @@ static void read_values(const void *context, struct move_pages *pages, struct co
     etcd_link_close(&link);
 }
 
-static void read_section(struct etcd_reading *reading, struct pager *names)
+static void read_section(struct etcd_reading *reading, struct listing *listing)
 {
     const struct move_snapshot *snapshot = reading->snapshot;
-    json_t *page = next_page(reading, names);
-    const struct section section = {.reading = reading,
-                                    .names = json_object_get(page, "kvs"),
-                                    .end = names->from != NULL ? names->from : names->end,
-                                    .n_all =
-                                        snapshot->n_keys + (size_t)etcd_link_number(page, "count")};
+    const struct pager *names = &listing->pager;
+    json_t *page = listing->page;
+    const struct section section = {
+        .reading = reading,
+        .names = json_object_get(page, "kvs"),
+        .end = json_copy(names->from != NULL ? names->from : names->end),
+        .n_all = snapshot->n_keys + (size_t)etcd_link_number(page, "count"),
+        .listing = listing};
 
+    listing->page = NULL;
+    listing->is_due = names->from != NULL;
     if (snapshot->depth == MOVE_NAMES) {
         add_page(reading, page);
         move_progress_show(&reading->move->progress, snapshot->n_keys, section.n_all,
                            "keys checked in etcd");
+        list_ahead(reading, listing);
     } else {
         move_pages_read(json_array_size(section.names), read_values, &section, reading->error);
     }
+    json_decref(section.end);
     json_decref(page);
 }
 
 static void read_range(struct etcd_reading *reading, const struct move_range *range)
 {
-    struct pager names = {etcd_link_of_bytes(span_of(range->from, range->size)),
-                          etcd_link_of_bytes(span_of(range->end, range->size)), true,
-                          PAGE_VALUES_MAX};
+    struct listing listing = {.pager = {etcd_link_of_bytes(span_of(range->from, range->size)),
+                                        etcd_link_of_bytes(span_of(range->end, range->size)), true,
+                                        PAGE_VALUES_MAX},
+                              .is_due = true};
 
-    while (names.from != NULL && reading->error->err == APM_OK)
-        read_section(reading, &names);
-    json_decref(names.from);
-    json_decref(names.end);
+    list_ahead(reading, &listing);
+    while (listing.page != NULL && reading->error->err == APM_OK)
+        read_section(reading, &listing);
+    json_decref(listing.page);
+    json_decref(listing.pager.from);
+    json_decref(listing.pager.end);
+}
+
+bool etcd_read_is_unchanged(struct move *move, struct command_error *ret_error)
+{
+    json_t *answer = etcd_link_call(
+        &move->link, "kv/range",
+        json_pack("{s:o, s:b}", "key", etcd_read_mark_key(move), "count_only", true), ret_error);
+    const bool is_unchanged =
+        answer != NULL && etcd_link_revision(answer) == move->source.first_revision;
+
+    json_decref(answer);
+    return is_unchanged;
 }
 
 enum apm_err etcd_read(struct move *move, const struct move_snapshot *known,

@@ -13,4 +13,7 @@ WARN_UNUSED enum apm_err etcd_read(struct move *move, const struct move_snapshot
 /* The key of an export's mark. It lies in the scope, where etcd's user has its rights. */
 json_t *etcd_read_mark_key(const struct move *move);
 
+/* Whether etcd is still at the revision at which the source's first page was read. */
+bool etcd_read_is_unchanged(struct move *move, struct command_error *ret_error);
+
 #endif

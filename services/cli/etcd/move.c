@@ -212,6 +212,8 @@ static enum apm_err check_source(struct move *move, struct command_error *error)
     struct move_snapshot now = {.depth = MOVE_NAMES};
     const char *changed = NULL;
 
+    if (move->way->is_source_unchanged != NULL && move->way->is_source_unchanged(move, error))
+        return APM_OK;
     if (move->way->read_source(move, &move->source, &now, error) == APM_OK)
         changed = move_snapshot_find_change(&move->source, &now);
     if (changed != NULL) {

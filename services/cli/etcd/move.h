@@ -3,8 +3,8 @@
  * write what the target lacks, and compare both sides.
  *
  * The source is not held at one revision while it is read, so it may be compacted, and keys outside
- * the scope may change. Instead, its keys are listed again at the end. If none has changed, the
- * copy is the source's state at `source.revision`.
+ * the scope may change. Instead, its keys are listed again at the end, unless its revision
+ * has stood still. If none has changed, the copy is the source's state at `source.revision`.
  */
 #ifndef APM2_MOVE_H
 #define APM2_MOVE_H
@@ -31,6 +31,8 @@ typedef enum apm_err move_reader(struct move *move, const struct move_snapshot *
 /* What differs between the two directions. */
 struct move_way {
     bool is_import;
+    /* True if it is certain without a listing that the source has not changed. May be NULL. */
+    bool (*is_source_unchanged)(struct move *move, struct command_error *ret_error);
     move_reader *read_source, *read_target;
     /* Carries out the plan. It may stop early without an error, and then gets a new plan. */
     enum apm_err (*write)(struct move *move, struct command_error *ret_error);

@@ -47,7 +47,8 @@ enum move_depth { MOVE_NAMES, MOVE_DIGESTS, MOVE_VALUES };
 /* With only `depth` set, it is empty. */
 struct move_snapshot {
     enum move_depth depth;
-    uint64_t revision; /* of the latest page */
+    uint64_t revision;       /* of the latest page */
+    uint64_t first_revision; /* of the first page; only etcd's snapshot has it */
     uint64_t n_bytes, n_cells;
     struct move_key *keys; /* by name, once it is complete */
     size_t n_keys, keys_capacity;
