@@ -5,6 +5,9 @@
 #include <inttypes.h>
 #include <libpq-fe.h>
 #include <stdio.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 #include "common/platform/db/db_inspect.h"
 #include "tests/support/store_rig.h"
@@ -210,6 +213,23 @@ START_TEST(another_nodes_database_gets_no_write)
 }
 END_TEST
 
+/* A server that stands still accepts nothing, so its socket's queue fills up. */
+START_TEST(a_full_queue_of_connections_is_silence)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    const int size = snprintf(address.sun_path + 1, sizeof(address.sun_path) - 1,
+                              "apm2-test-%d/.s.PGSQL.5432", (int)getpid());
+    const socklen_t length = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)size);
+    const int server = socket(AF_UNIX, SOCK_STREAM, 0), waiting = socket(AF_UNIX, SOCK_STREAM, 0);
+
+    ck_assert(bind(server, (struct sockaddr *)&address, length) == 0 && listen(server, 0) == 0);
+    ck_assert_int_eq(connect(waiting, (struct sockaddr *)&address, length), 0);
+    (void)snprintf(rig.conninfo, sizeof(rig.conninfo), "host=@apm2-test-%d port=5432",
+                   (int)getpid());
+    ck_assert_int_eq(inspected(), DB_CAUSE_SILENT);
+}
+END_TEST
+
 static Suite *suite(void)
 {
     Suite *faults = suite_create("store_faults");
@@ -223,6 +243,7 @@ static Suite *suite(void)
     tcase_add_loop_test(tc, an_empty_database_is_not_taken_for_another_process, 0, 2);
     tcase_add_test(tc, another_nodes_database_gets_no_write);
     tcase_add_test(tc, an_idle_store_finds_a_lost_standby_and_so_does_the_next_start);
+    tcase_add_test(tc, a_full_queue_of_connections_is_silence);
     suite_add_tcase(faults, tc);
     return faults;
 }

@@ -108,6 +108,13 @@ static void note_failure(struct db_open *open)
     buf_release(&lines);
 }
 
+/* A local server that accepts no connection fills its socket's queue, which gives EAGAIN. */
+static bool tells_of_silence(const char *message)
+{
+    return strstr(message, "timeout expired") != NULL || strstr(message, "timed out") != NULL ||
+           strstr(message, "failed: Resource temporarily unavailable") != NULL;
+}
+
 /* The server translates its messages, and libpq gives the SQLSTATE of a failed connection only as
  * a part of the message, if it was told so before. libpq's own messages are English here. */
 static void note_refusal(struct db_open *open)
@@ -122,7 +129,7 @@ static void note_refusal(struct db_open *open)
         one_line("25006", state, DB_STATE_BYTES);
     } else if (PQconnectionNeedsPassword(open->conn)) {
         one_line("28P01", state, DB_STATE_BYTES);
-    } else if (strstr(message, "timeout expired") != NULL || strstr(message, "timed out") != NULL) {
+    } else if (tells_of_silence(message)) {
         open->refusal.is_silent = true;
     } else {
         (void)PQsetErrorVerbosity(open->conn, PQERRORS_SQLSTATE);
