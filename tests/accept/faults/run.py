@@ -19,8 +19,8 @@ from cluster import ROOT, attempt, run
 
 HERE = pathlib.Path(__file__).resolve().parent
 UNSHARE = "unshare --net --mount --ipc --pid --fork --mount-proc".split()
-# Lanes mostly wait. A cluster with its Prometheus takes about a tenth of a core and 700 MB.
-LANES = 12
+# Lanes mostly wait. A cluster with its Prometheus takes 700 MB, and up to a quarter of a slow core.
+LANES = min(12, 3 * len(os.sched_getaffinity(0)))
 # The time for which a fault stays after its first page, so that a second page can arrive.
 HOLD_S = 10
 SHOWN_LINES = 40
