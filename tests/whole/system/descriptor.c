@@ -147,13 +147,15 @@ void descriptors_wait(struct descriptor *const *list, size_t n, uint64_t until_u
 WRAP(int, poll, struct pollfd *fds, nfds_t n, int timeout_ms)
 {
     struct descriptor *list[DESCRIPTORS_MAX] = {NULL};
+    size_t n_listed = 0;
     int n_ready = 0;
 
     for (nfds_t i = 0; i < n; i++)
-        list[i] = descriptor_of(fds[i].fd);
-    descriptors_wait(list, n, timeout_ms < 0 ? NEVER : true_us + (uint64_t)timeout_ms * MS);
-    for (nfds_t i = 0; i < n; i++) {
-        fds[i].revents = descriptor_is_ready(list[i]) ? POLLIN : 0;
+        if (fds[i].fd >= 0)
+            list[n_listed++] = descriptor_of(fds[i].fd);
+    descriptors_wait(list, n_listed, timeout_ms < 0 ? NEVER : true_us + (uint64_t)timeout_ms * MS);
+    for (size_t i = 0, at = 0; i < n; i++) {
+        fds[i].revents = fds[i].fd >= 0 && descriptor_is_ready(list[at++]) ? POLLIN : 0;
         n_ready += fds[i].revents != 0;
     }
     return n_ready;
