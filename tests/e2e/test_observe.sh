@@ -181,8 +181,8 @@ say n1 Door door '"closed"'
 wait_until 5 "the newer value on all nodes" shows door '"closed"'
 echo 0 >"$clock"
 say n2 Door lamp '"on"'
-wait_until 5 "what n2 observes after its clock was set back" shows lamp '"on"'
 apm2 --node n2 sync status | grep -q clock_was_ahead || fail "n2 does not say that it was ahead"
+wait_until 5 "what n2 observes after its clock was set back" shows lamp '"on"'
 while (($(now_ms) < began_ms + 9000)); do sleep 0.2; done
 shows door '"closed"' || fail "a value that was replaced is back"
 kill "$ahead"

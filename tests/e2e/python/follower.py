@@ -32,7 +32,9 @@ def write(session):
             session.observations.put("follower", "Progress", n, timeout=20)
             print("written", n, flush=True)
         except apm2.Error as error:
-            if session.outage is None and not began_in_outage:
+            # An outage can begin and end within one write, which then finds the nodes loading.
+            is_restart = "still loading its blocks" in str(error)
+            if session.outage is None and not began_in_outage and not is_restart:
                 raise
             print(error, file=sys.stderr, flush=True)
         time.sleep(0.5)
