@@ -23,6 +23,7 @@ class Fixture:
         self.is_of_0_2 = name != DEVELOPMENT and is_of_0_2(name)
         self.is_of_0_3 = name != DEVELOPMENT and is_of_0_3(name)
         self.is_of_0_4 = name != DEVELOPMENT and is_of_0_4(name)
+        self.is_of_0_5 = name != DEVELOPMENT and is_of_0_5(name)
 
     def unpack(self, into, folders=("cluster", "databases")):
         """The files belong to the caller, and only the caller can read them."""
@@ -65,6 +66,11 @@ def is_of_0_3(name):
 def is_of_0_4(name):
     """Whether its fixture is under rules 5."""
     return version_key(name) >= [0, 4, 0]
+
+
+def is_of_0_5(name):
+    """Whether its fixture is under rules 6."""
+    return version_key(name) >= [0, 5, 0]
 
 
 def pack(directory, archive_path):

@@ -10,7 +10,8 @@ import re
 import scenario_0_2
 import scenario_0_3
 import scenario_0_4
-from fixtures import is_of_0_2, is_of_0_3, is_of_0_4
+import scenario_0_5
+from fixtures import is_of_0_2, is_of_0_3, is_of_0_4, is_of_0_5
 from harness import TODAY, expect, json_documents, wait_until
 from interface import json_facts, route_facts
 from programs import run_python_code
@@ -65,6 +66,7 @@ READS = [
 UNSTEADY = re.compile(
     r"^exit (doctor|top|dev status)|^json doctor.*\.next|\.history\.\w+\[\]"
     r"|\.last_replaced_ago_ms|\.rejoined_ms|\.disk\.\w+ is a|\.notices\[\]"
+    r"|^metric apm2_health_reason has"
 )
 
 
@@ -77,6 +79,7 @@ class Scenario:
         self.is_of_0_2 = is_of_0_2(version)
         self.is_of_0_3 = is_of_0_3(version)
         self.is_of_0_4 = is_of_0_4(version)
+        self.is_of_0_5 = is_of_0_5(version)
         self.facts = set()
         self.read_facts = set()  # of the last read()
 
@@ -118,6 +121,8 @@ class Scenario:
         self.wrappers()
         self.failures()
         self.validators(while_n4_is_down)
+        if self.is_of_0_5 and is_for_fixture:  # before the proposals that are to stay valid
+            scenario_0_5.replace_t0(self, NODES)
         self.namespaces()
         self.observations()
         if self.is_of_0_2:
@@ -126,11 +131,17 @@ class Scenario:
             scenario_0_3.play(self)
         if self.is_of_0_4:
             scenario_0_4.play(self)
+        if self.is_of_0_5:
+            scenario_0_5.play(self)
+        if self.is_of_0_5 and is_for_fixture:
+            scenario_0_5.age_a_policy(self)
         if self.is_of_0_4 and is_for_fixture:
             scenario_0_4.raise_revisions(self)
         if self.is_of_0_2:
             scenario_0_2.pruning(self)
         self.files()
+        if self.is_of_0_5:
+            scenario_0_5.files(self)
         self.cluster.wait_for_agreement(NODES)
         self.read()
 
@@ -271,7 +282,8 @@ class Scenario:
         reader = Scenario(self.cluster, self.version)
         lines = READS + (scenario_0_2.READS if self.is_of_0_2 else [])
         lines += scenario_0_3.READS if self.is_of_0_3 else []
-        for line in lines + (scenario_0_4.READS if self.is_of_0_4 else []):
+        lines += scenario_0_4.READS if self.is_of_0_4 else []
+        for line in lines + (scenario_0_5.READS if self.is_of_0_5 else []):
             # The last 20 records need not be of all kinds.
             reader.type(line, *(["--lines", "1000"] if line == "ledger tail" else []), code=None)
         facts = reader.facts | route_facts(f"{self.cluster.net}.1")

@@ -7,10 +7,12 @@ import shutil
 import stored_0_2
 import stored_0_3
 import stored_0_4
+import stored_0_5
 from clusters import RestoredCluster
 from harness import Failure, Workspace, expect, wait_until
 from refusals import check_refusals
 from scenario_0_2 import PRUNED_NODE
+from scenario_0_5 import AGED
 
 # Its grant was acknowledged, and is in the journals but in no database.
 JOURNAL_LEASE = "db/only-in-the-journal"
@@ -19,7 +21,7 @@ ASK_VALIDATORS = "consensus validators --node n1"
 # Fields that describe the running program or are text for people, and not what was stored.
 NOT_STORED = {
     *("seconds", "read_from", "end_checked", "details", "age_ms", "next", "next_block_ms"),
-    *("last_seen_ms", "missed_votes", "has_voted", "role", "newcomer"),
+    *("last_seen_ms", "missed_votes", "has_voted", "role", "newcomer", "ports"),
 }
 
 
@@ -35,6 +37,8 @@ def differences(old, new, path=""):
                 yield f"{path}.{key} is missing"
     elif isinstance(old, list) and isinstance(new, list):
         for i, item in enumerate(old):
+            if i < len(new) and not any(differences(item, new[i])):
+                continue  # the usual case, which spares long lists the search
             candidates = [list(differences(item, other, f"{path}[{i}]")) for other in new]
             yield from min(candidates, key=len, default=[f"{path}[{i}] is missing"])
     elif old != new or isinstance(old, bool) != isinstance(new, bool):
@@ -60,6 +64,7 @@ class Opening:
         self.is_of_0_2 = fixture.is_of_0_2
         self.is_of_0_3 = fixture.is_of_0_3
         self.is_of_0_4 = fixture.is_of_0_4
+        self.is_of_0_5 = fixture.is_of_0_5
         # The release's answers are those of a node that stays pruned.
         settings = work.env if fixture.is_of_0_3 else self.cluster.env_of_today
         settings["APM2_LEDGER_REFILL"] = "false"
@@ -81,6 +86,7 @@ class Opening:
                 *(stored_0_2.FILE_QUESTIONS if self.is_of_0_2 else []),
                 *(stored_0_3.FILE_QUESTIONS if self.is_of_0_3 else []),
                 *(stored_0_4.FILE_QUESTIONS if self.is_of_0_4 else []),
+                *(stored_0_5.FILE_QUESTIONS if self.is_of_0_5 else []),
             ]
         )
 
@@ -152,12 +158,16 @@ class Opening:
             *stored_0_2.CLUSTER_QUESTIONS,
             *stored_0_3.CLUSTER_QUESTIONS,
             *stored_0_4.CLUSTER_QUESTIONS,
+            *stored_0_5.CLUSTER_QUESTIONS,
         ]
         for space in self.ask("namespace list --node n1")["namespaces"]:
             where = f"--namespace {space['name']}"
             reads = ("lease list", "capability list", "observe list", "observe state")
             lines += [f"{read} {where}" for read in reads]
-            lines += [f"event get {where} --seq {seq}" for seq in range(space["records"])]
+            seqs = range(space["records"])
+            if space["name"] == AGED:  # hundreds of its records are alike
+                seqs = [*seqs[:10], *seqs[-10:]]
+            lines += [f"event get {where} --seq {seq}" for seq in seqs]
         evidence = self.ask("consensus byzantine-evidence list --node n1")["evidence"]
         lines += [f"consensus byzantine-evidence show {row['id']}" for row in evidence]
         return [f"{line} --node n1" for line in lines]
@@ -229,6 +239,7 @@ def checks_of(fixture):
     checks = stored_0_2.CHECKS if fixture.is_of_0_2 else {}
     checks = checks | (stored_0_3.CHECKS if fixture.is_of_0_3 else {})
     checks = checks | (stored_0_4.CHECKS if fixture.is_of_0_4 else {})
+    checks = checks | (stored_0_5.CHECKS if fixture.is_of_0_5 else {})
     urgent = stored_0_3.continue_observations, stored_0_4.continue_observations
     return sorted(checks.items(), key=lambda row: row[1] not in urgent)
 

@@ -270,6 +270,7 @@ int main(int argc, char **argv)
     CALL(apm2_session_set_namespace(self->session, "kernel", &self->detail));
     apm2_session_set_reads(self->session, APM2_READS_CONFIRMED);
     struct apm2_held *held = take_in_event_loop(self);
+    CALL(apm2_session_is_in_touch(self->session, &self->detail));
     read_lease(self, held);
     prove_lease(self);
     use_objects(self, held);

@@ -36,12 +36,17 @@ def use_objects(objects, lease):
     objects.step(f"orders/{resource}", "shop.Placed", {"cents": 1})
     order = objects.get(f"orders/{resource}")
     assert (order.type, order.state, order.data) == ("shop.order", "open", {"cents": 1})
+    named = objects.prove(f"orders/{resource}", "n", party=True)
+    assert apm2_proof.verify(named, genesis, nonce="n")["object"]["party"]["key"]
 
 
 def use_proofs(session, lease):
     record = session.ask("event_get", namespace="kernel", seq=lease.token)
     for proof in (session.prove_record(record["seq"]), session.prove_bundle(record["bundle"])):
         assert apm2_proof.verify(proof, genesis, min_epoch=1)["sentence"]
+    named = apm2_proof.verify(session.prove_record(record["seq"], party=True), genesis)
+    assert named["record"]["party"]["key"] == record["actor"]
+    assert apm2_proof.verify(session.prove_bundle(record["bundle"], party=True), genesis)
     try:
         apm2_proof.verify(session.prove_lease(resource, "n"), genesis, nonce="other")
     except apm2_proof.NotValid as error:
@@ -57,7 +62,7 @@ with apm2.connect(ttl="10m", namespace="kernel", confirmed=True) as session:
     options = {"timeout": datetime.timedelta(minutes=1), "on_lost": lambda _: os._exit(1)}
     with session.lease(resource, "first", wait=0, **options) as lease:
         assert (lease.resource, lease.namespace) == (resource, "kernel")
-        assert not lease.wait_lost(timeout=0)
+        assert not lease.wait_lost(timeout=0) and session.outage is None
         use_objects(session.objects, lease)
         use_proofs(session, lease)
     with session.watch(resource, start=cursor) as watch:

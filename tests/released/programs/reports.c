@@ -46,7 +46,7 @@ int main(int argc, char **argv)
     const struct apm2_cleanup cleanup = {.size = sizeof(cleanup), .prefix = argv[4], .kind = "Log"};
     free(json);
     EXPECT(apm2_observe_cleanup(session, &cleanup, &json, &why));
-    EXPECT(strstr(json, "\"Log\"") != NULL);
+    EXPECT(strstr(json, "\"Log\"") != NULL && strstr(json, "\"newer\":0") != NULL);
     EXPECT(apm2_observe_remove(session, argv[4], NULL, &why) > 1);
     free(json);
     free(file);

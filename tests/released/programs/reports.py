@@ -21,8 +21,9 @@ with apm2.connect() as session:
     assert ("counter:rows", 2) in [(row.kind, row.value) for row in seen.list(name)]
     watch = seen.watch(name)
     assert next(watch).id == name
-    assert seen.cleanup(name, kind="Log", dry_run=True).removed == 1
+    cleanup = seen.cleanup(name, kind="Log", dry_run=True)
+    assert (cleanup.removed, cleanup.newer) == (1, 0)
     seen.add(name, "counter:rows", -3, copies=4)
     assert seen.get(name, "counter:rows").decreases == 3
-    seen.remove(name)
+    assert seen.remove(name).newer == 0
     assert any(row.removed for row in watch)
