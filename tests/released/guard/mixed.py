@@ -271,7 +271,8 @@ def check_release(report, fixture):
         use_old_programs(report, f"{name} under rules 3", old, cluster)
         with report.check(f"{name} under rules 3: the old command meets a queue"):
             meet_a_queue(old, cluster)
-        for rules in (5, 6) if fixture.is_of_0_4 else (4, 5, 6):
+        first_rules = 6 if fixture.is_of_0_5 else 5 if fixture.is_of_0_4 else 4
+        for rules in range(first_rules, 7):
             with report.step(f"{name}: the cluster moves to rules {rules}"):
                 move_to_rules(cluster, rules)
             use_old_programs(report, f"{name} under rules {rules}", old, cluster)
@@ -341,7 +342,7 @@ def check_new_cluster(report, fixture):
             expect_epoch(cluster, 2 if ignores_start_entries else 1)
             for node in nodes:
                 cluster.verify_chain(node, height)
-        if fixture.is_of_0_4:
+        if fixture.name == "0.4.0":  # later commands bind their proposals to the T0 keys
             with report.check(f"{label}: the old command signs what T0 takes back"):
                 take_signatures_back(cluster, release)
 

@@ -96,6 +96,8 @@ def verify_proofs(cluster, release, fixture, rules=5):
     if fixture.is_of_0_4:
         claims.append(["--lease", name, "--party"])
         claims.append(["--observation", "audited", "--kind=counter:n", "--complete"])
+    if fixture.is_of_0_5:
+        claims += [["--object", request, "--party"], [*claims[1], "--party"]]
     for claim in claims:
         cluster.run("proof", "get", *claim, "--output", proof)
         for verifier in ([release.apm2, "proof", "verify"], [sys.executable, "-m", "apm2_proof"]):
