@@ -1,5 +1,6 @@
 #include "services/cli/etcd/move_pages.h"
 
+#include <jansson.h>
 #include <pthread.h>
 
 #include "common/platform/os/thread.h"
