@@ -11,6 +11,7 @@ from rig.checks import (
     attempt,
     check,
     expect,
+    manual,
     refuses,
     sh,
     time_restarts,
@@ -20,7 +21,6 @@ from rig.checks import (
 )
 from rig.pods import (
     await_health,
-    blocks,
     certify,
     client,
     get,
@@ -30,7 +30,9 @@ from rig.pods import (
     uids,
 )
 
-_, INSTALL, APPLY, ADD_TOOLBOX, LENGTHEN, ADD_GATEWAY = blocks("One StatefulSet per validator")
+_, INSTALL, APPLY, ADD_TOOLBOX, LENGTHEN, ADD_GATEWAY = manual(
+    "../deploy/k8s/README.md", "One StatefulSet per validator"
+)
 SHORT_DNS = "export DNS_SECONDS=10\n"  # this CoreDNS gives its answers five seconds
 
 
