@@ -309,8 +309,9 @@ APM2_API bool apm2_session_record(struct apm2_session *session, const struct apm
                                   char **ret_json, struct apm2_error_detail *ret_detail);
 
 /* Submits one event, {"type", "namespace", "payload"}, and waits until it is applied. If it is not,
- * ret_detail->error is the name of its outcome, as in "LEASE_CONFLICT". The payload of a
- * registered type's step is {"resource": the object's name, "data": {...}}. */
+ * ret_detail->error is the name of its outcome, as in "LEASE_CONFLICT". If the nodes refuse to
+ * order it, the error may be "REJECTED" instead, and the text then begins with that name. The
+ * payload of a registered type's step is {"resource": the object's name, "data": {...}}. */
 APM2_API bool apm2_session_apply(struct apm2_session *session, const char *json,
                                  uint64_t timeout_ms, struct apm2_error_detail *ret_detail);
 

@@ -130,7 +130,10 @@ static void rotate(struct worker *worker, uint32_t approver)
 
     worker->session = worker_open_session(path_of(&old).text);
     (void)worker_apply(worker, "KeyRotated", rotation_fields(&old, &next).text,
-                       "DENIED UNKNOWN_ACTOR KEY_ROTATED_AWAY");
+                       "DENIED REJECTED UNKNOWN_ACTOR KEY_ROTATED_AWAY");
+    if (worker_got(worker, "REJECTED") && !has_prefix(worker->detail.text, "UNKNOWN_ACTOR: ") &&
+        !has_prefix(worker->detail.text, "KEY_ROTATED_AWAY: "))
+        violation("true answers", "a rotation is refused with %s", worker->detail.text);
     apm2_session_close(&worker->session);
     worker->session = own;
 }
