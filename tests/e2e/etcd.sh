@@ -35,8 +35,10 @@ etcd_go_build() {
     etcd_go_make go "$WORK/etcd-go"
 }
 
-# Builds that version of etcd, which etcd_start then runs, and its etcdutl.
+# Builds that version of etcd, which etcd_start then runs, and its etcdutl. Also sets ETCDCTL.
 etcd_release_build() { # 3.5 | 3.6
+    ETCDCTL=$("$E2E_HERE/../../scripts/debian-tool" etcdctl) ||
+        fail "Debian's etcdctl cannot be had"
     etcd_server=$WORK/$1/etcd etcdutl=$WORK/$1/etcdutl
     etcd_go_make "servers/$1" "$etcd_server" go.etcd.io/etcd/server/v3
     etcd_go_make "servers/$1" "$etcdutl" go.etcd.io/etcd/etcdutl/v3
@@ -70,7 +72,7 @@ etcd_start_raised() { # CALLER
     bump=$(apm2 etcd export "$1" "$ETCD_URL" --dry-run |
         grep -o -e '--bump-revision [0-9]* [a-z-]*')
     [[ -n $bump ]] || fail "the dry run does not say how to raise the revisions"
-    must etcdctl --endpoints "$ETCD_URL" --command-timeout 1m snapshot save "$WORK/empty.db"
+    must "$ETCDCTL" --endpoints "$ETCD_URL" --command-timeout 1m snapshot save "$WORK/empty.db"
     etcd_remove
     # shellcheck disable=SC2086 # two options
     must "$etcdutl" snapshot restore "$WORK/empty.db" $bump --data-dir "$WORK/etcd" \

@@ -32,7 +32,8 @@ check_locks() {
 check_revisions() { # THE-LAST-THAT-A-CLIENT-HAS-SEEN
     answers 200 '.kvs == null' "$ETCD_URL" kv/range \
         '{"key": "AA==", "range_end": "AA==", "keys_only": true, "max_create_revision": '"$1}"
-    timeout 60 etcdctl --endpoints "$ETCD_URL" watch --prefix --rev $(($1 + 1)) lock/ 2>"$WORK/said"
+    timeout 60 "$ETCDCTL" --endpoints "$ETCD_URL" watch --prefix --rev $(($1 + 1)) lock/ \
+        2>"$WORK/said"
     says 'required revision has been compacted'
 }
 
