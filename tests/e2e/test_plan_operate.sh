@@ -92,7 +92,7 @@ propose by-old-t0.json
 must apm2 governance replace-t0 --t0-key=next{1..3}.pub --threshold 3 --key bolt.pem \
     "${approve[@]}" next{1..3}.pem
 expect 1 as acme governance submit by-old-t0.json
-says NOT_APPROVED
+says ROOT_SET_REPLACED
 must apm2 namespace plan kernel.yaml
 says 'can block the threshold'
 apm2 --node n1 doctor --json >out
