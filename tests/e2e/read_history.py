@@ -306,6 +306,8 @@ def main():
         watched.set()
         changes = writing.get()
         churning.get()
+    # While the state changes, a change can explain a false answer, so the liar may not be named.
+    results.append(read(by_session, time.monotonic() + 1))
     log = [entry for entries, _ in results for entry in entries]
     wrong = list(find_wrong(first_state, changes, log))
     wrong_watches = list(watch_history.find_wrong(HOT, first_state, changes, watches))
