@@ -3,7 +3,7 @@ project('apm2', 'c',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: [
-    'c_std=c11',
+    'c_std=c2x', # C23, by the name that Debian 12's meson and gcc know
     'buildtype=debugoptimized',
     'warning_level=2',
     'b_ndebug=false',

@@ -6,7 +6,7 @@
 link_execute() {
     local libraries
     read -ra libraries < <(pkg-config --libs check libsodium)
-    cc -std=c11 -O2 -D_GNU_SOURCE -I"$tree" -I"$build" -o "$dir/execute" \
+    cc -std=c2x -O2 -D_GNU_SOURCE -I"$tree" -I"$build" -o "$dir/execute" \
         "$root/tests/bench/execute.c" -Wl,-z,now -Wl,--start-group \
         "$build/services/consensus/libconsensus_authority.a" "$build/common/pure/libcommon_pure.a" \
         "$build/common/platform/signature/libcommon_signature.a" -Wl,--end-group "${libraries[@]}"

@@ -176,7 +176,7 @@ static struct hash released_checksum(const uint8_t *entry, size_t size)
 static void released_entry(uint64_t number, struct hash *link, uint8_t *entry)
 {
     const uint64_t numbers[] = {htobe64(number), 0, htobe64(100)};
-    static const uint8_t magic[8] = "apm2jrnl";
+    static const uint8_t magic[] = {'a', 'p', 'm', '2', 'j', 'r', 'n', 'l'};
     memcpy(entry, magic, sizeof(magic));
     memcpy(entry + 8, numbers, sizeof(numbers));
     memcpy(entry + 32, link, 32);
