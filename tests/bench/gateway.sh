@@ -61,7 +61,7 @@ grpc_measure() {
 
 etcd_go_build() {
     go build -C "$root/tests/e2e/etcd/go" -buildvcs=false -o "$dir/etcd-go" && return
-    say "bench: no rows for gRPC: they need Go 1.25 or later in PATH (https://go.dev/dl)"
+    say "bench: no rows for gRPC: they need Go 1.27 or later in PATH (https://go.dev/dl)"
     return 1
 }
 

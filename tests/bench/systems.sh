@@ -125,7 +125,7 @@ go_build() {
     [[ ! -v is_built[$2] ]] || return 0
     say "bench: building $2"
     go build -C "$root/tests/bench/$1" -buildvcs=false -o "$programs/$2" . || {
-        say "bench: no figures from $2, which needs Go 1.25 or later in PATH (https://go.dev/dl)"
+        say "bench: no figures from $2, which needs Go 1.27 or later in PATH (https://go.dev/dl)"
         return 1
     }
     is_built[$2]=1

@@ -1,9 +1,9 @@
 module bench/cometbft
 
-go 1.25.0
+go 1.27.0
 
 require (
-	github.com/cometbft/cometbft v0.40.0
+	github.com/cometbft/cometbft v0.40.1
 	github.com/gorilla/websocket v1.5.3
 )
 
