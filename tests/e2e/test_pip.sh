@@ -19,7 +19,7 @@ run_example "$python"
 loaded_from libapm2.so "$site/apm2"
 # manylinux leaves these to the system. Debian 13's OpenSSL links zlib.
 foreign=$(ldd "$site/apm2/libapm2.so" | grep -v "$site" |
-    grep -vE 'vdso|ld-linux|lib(c|m|z|pthread|resolv|gcc_s|stdc\+\+)\.so')
+    grep -vE 'vdso|ld-linux|lib(c|m|z|dl|rt|pthread|resolv|gcc_s|stdc\+\+)\.so')
 [[ -z $foreign ]] || fail "the wheel needs from the system: $foreign"
 for library in "$site"/apm2.libs/*; do
     [[ ! $library =~ libpq|systemd|microhttpd|yaml ]] || fail "the wheel contains $library"
