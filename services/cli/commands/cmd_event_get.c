@@ -76,6 +76,27 @@ static void print_text(const json_t *body)
     free(payload);
 }
 
+/* A bundle has the party of its first event. */
+static void add_party_of_bundle(struct key_namer *namer, json_t *bundle)
+{
+    const json_t *first = json_array_get(json_object_get(bundle, "events"), 0);
+    json_t *record = json_copy(bundle);
+
+    (void)json_object_set(record, "party", json_object_get(first, "party"));
+    (void)json_object_set(record, "outcome", json_object_get(first, "outcome"));
+    key_namer_add_party(namer, record);
+    (void)json_object_set(bundle, "party", json_object_get(record, "party"));
+    json_decref(record);
+}
+
+static void add_party(struct key_namer *namer, json_t *body)
+{
+    if (json_object_get(body, "seq") != NULL)
+        key_namer_add_party(namer, body);
+    else
+        add_party_of_bundle(namer, body);
+}
+
 static int print_from_archive(const struct invocation *invocation)
 {
     struct command_error error = {0};
@@ -83,6 +104,10 @@ static int print_from_archive(const struct invocation *invocation)
 
     if (archive_record_find(invocation, &record, &error) != APM_OK)
         return say_error(invocation, &error);
+    /* No validator is asked, so a party that the block does not record has only its key. */
+    struct key_namer namer = {.invocation = invocation, .has_failed = true};
+    add_party(&namer, record.json);
+    key_namer_release(&namer);
     const bool is_refused = record.proof == NULL && has_option(invocation, OPTION_confirmed);
     json_object_set_new(record.json, "confirmed", json_boolean(record.proof != NULL));
     if (is_refused)
@@ -97,19 +122,6 @@ static int print_from_archive(const struct invocation *invocation)
     return is_refused ? say_error(invocation, &error) : 0;
 }
 
-/* A bundle has the party of its first event. */
-static void add_party_of_bundle(struct key_namer *namer, json_t *bundle)
-{
-    const json_t *first = json_array_get(json_object_get(bundle, "events"), 0);
-    json_t *record = json_copy(bundle);
-
-    (void)json_object_set(record, "party", json_object_get(first, "party"));
-    (void)json_object_set(record, "outcome", json_object_get(first, "outcome"));
-    key_namer_add_party(namer, record);
-    (void)json_object_set(bundle, "party", json_object_get(record, "party"));
-    json_decref(record);
-}
-
 static int print_from_cluster(const struct invocation *invocation, const json_t *args)
 {
     struct reading reading = {.invocation = invocation, .request = {NULL, "event_get", args}};
@@ -120,10 +132,7 @@ static int print_from_cluster(const struct invocation *invocation, const json_t 
         struct key_namer namer = {.invocation = invocation,
                                   .takes_one_node = reading.shortfall != NULL};
         key_namer_add_to_record(&namer, body);
-        if (json_object_get(body, "seq") != NULL)
-            key_namer_add_party(&namer, body);
-        else
-            add_party_of_bundle(&namer, body);
+        add_party(&namer, body);
         key_namer_release(&namer);
         (say_is_json(invocation) ? output_json : print_text)(body);
     }
