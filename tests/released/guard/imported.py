@@ -1,5 +1,5 @@
 """A release's programs on a cluster that has replaced an etcd: founded with `room`, and with
-revisions that T0 has raised by a small number. docs/reference/versions.md says what they get."""
+revisions that T0 has raised by a small number. CHANGELOG.md says what they get."""
 
 import json
 import sys
