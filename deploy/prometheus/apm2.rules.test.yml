@@ -23,6 +23,14 @@ tests:
         eval_time: 20m
         exp_samples: [{labels: '{}', value: 2}]
 
+  # A rolling restart takes one validator after another away for 90 s in all.
+  - interval: 15s
+    input_series:
+      - {series: 'apm2_consensus_validators_active{cluster="c", node_id="n1"}', values: '4x3 3x5 4x10'}
+      - {series: 'apm2_consensus_quorum_size{cluster="c", node_id="n1"}', values: '3x20'}
+    alert_rule_test:
+      - {alertname: ConsensusNoReserve, eval_time: 2m20s, exp_alerts: []}
+
   # The same number of elections is worse where no validator is spare.
   - interval: 15s
     input_series:
@@ -85,7 +93,7 @@ tests:
       - {series: 'apm2_service_up{cluster="d", instance="n1", service="consensus"}', values: '1x9 0x40'}
     promql_expr_test:
       - expr: ALERTS{alertname=~"ConsensusQuorumLost|ConsensusNoReserve|Apm2MetricsAbsent", alertstate="firing"}
-        eval_time: 3m
+        eval_time: 4m
         exp_samples:
           - {labels: 'ALERTS{alertname="ConsensusQuorumLost", alertstate="firing", cluster="c", severity="critical"}', value: 1}
           - {labels: 'ALERTS{alertname="ConsensusNoReserve", alertstate="firing", cluster="d", severity="warning"}', value: 1}

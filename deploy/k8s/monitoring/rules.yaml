@@ -103,9 +103,10 @@ spec:
             description: "Nothing is decided until a quorum works again. Nothing is lost."
             command: apm2 consensus status
             runbook: consensusquorumlost
+        # A rolling restart also takes the reserve. A validator's fault has a quicker alert of its own.
         - alert: ConsensusNoReserve
           expr: apm2:validators_spare == 0
-          for: 20s
+          for: 2m # the condition
           labels: {severity: warning}
           annotations:
             summary: "Just a quorum of validators works"
