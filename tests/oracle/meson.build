@@ -23,8 +23,9 @@ differential = executable('differential',
   include_directories: root_inc, dependencies: [authority_dep, platform_dep])
 test('oracle', differential, args: ['--no-shrink', '--seeds', '300'], suite: 'sim', timeout: 300)
 # A capability ends while a promise is not backed; a block drops many ended capabilities; a key
-# reads an ended login below its own capability.
-foreach seed : ['7000720', '7000869', '7000976', '8001006']
+# reads an ended login below its own capability; a key with other capabilities logs in before its
+# namespace becomes joint (two seeds); a vote ends with the first block of new rules.
+foreach seed : ['7000720', '7000869', '7000976', '8001006', '9273', '14882', '5471']
   test('oracle_' + seed, differential, args: ['--no-shrink', '--seed', seed], suite: 'sim')
 endforeach
 test('promises', find_program('test_promises.py'), suite: 'unit')

@@ -190,6 +190,8 @@ static const char *compare_forecast(const struct trial *trial, const struct tria
     const bool is_stricter = type == EVENT_ObjectsChanged && !hash_is_zero(&first->bundle) &&
                              trial_model(trial)->rules < 4 && said.of_rights == OUTCOME_NO_RIGHT &&
                              expects_range(block->bundles);
+    /* New rules can end a vote at the beginning of their first block. */
+    const bool begins_rules = trial->models[trial->height - 1]->rules != trial_model(trial)->rules;
 
     /* Whatever has ended at the beginning of the block may have changed the outcome. */
     if (hash_is_zero(&first->bundle) || trial->models[trial->height - 1]->time_ms != block->time_ms)
@@ -199,8 +201,8 @@ static const char *compare_forecast(const struct trial *trial, const struct tria
     else if ((due == OUTCOME_APPLIED && !is_stricter) || type == EVENT_RootActsApproved ||
              type == EVENT_ProposalVoided || (due == OUTCOME_NO_RIGHT && !names_capability))
         EXPECT_EQUAL(first->type, said.of_rights, due);
-    else if (due == OUTCOME_VOTE_NOT_APPROVER || due == OUTCOME_VOTE_REVOKED ||
-             due == OUTCOME_NAME_NOT_ALLOWED)
+    else if (due == OUTCOME_VOTE_NOT_APPROVER || due == OUTCOME_NAME_NOT_ALLOWED ||
+             (due == OUTCOME_VOTE_REVOKED && !begins_rules))
         EXPECT_EQUAL(first->type, said.of_rights == due || said.of_rights == OUTCOME_NO_RIGHT,
                      true);
     if (type == EVENT_NONE || !event_changes_set(type) || block->bundles->events.n > 1)

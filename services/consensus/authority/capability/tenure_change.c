@@ -16,8 +16,8 @@ void tenure_note_move(struct authority *authority, uint32_t slot)
 {
     struct capability *all = authority->capabilities;
 
-    if (authority->rules < RULES_PARTIES_OF_ACTS ||
-        !member_space_is_joint(authority, all[slot].space))
+    /* This is noted in every namespace, because any of them can become joint later. */
+    if (authority->rules < RULES_PARTIES_OF_ACTS)
         return;
     const struct capability *login = login_find(authority, all[slot].space, &all[slot].subject_key);
     if (login != &all[slot] && capability_is_login(&all[slot])) /* a further part of it */
