@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <zmq.h>
 
+#include "common/platform/net/bus_socket.h"
 #include "common/platform/os/clock.h"
 #include "common/platform/os/mem.h"
 #include "common/pure/base/must.h"
@@ -20,6 +21,11 @@ struct sibling_client {
     void *socket;        /* NULL: `received` has closed the sibling, and on_readable frees it */
     bool is_socket_used; /* for the loop */
     bool is_receiving;
+    /* Only with keeps_last_frames. ZMQ_IMMEDIATE would make sending fail without a connection, but
+     * it also discards the unread frames of one that has ended. A monitor takes its place. */
+    void *monitor;
+    bool is_monitor_used;
+    bool is_connected;
 };
 
 static void set_option(void *socket, int option, uint64_t value)
@@ -68,13 +74,36 @@ static bool on_readable(void *arg, short revents)
     return false; /* the loop reports frames that stay in the socket */
 }
 
+static bool on_event(void *arg, short revents)
+{
+    struct sibling_client *sibling = arg;
+    uint16_t event = 0;
+    int fd = -1;
+
+    (void)revents;
+    while (bus_socket_next_event(sibling->monitor, &event, &fd))
+        sibling->is_connected = event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
+    return false;
+}
+
+static bool add_monitor(struct sibling_client *sibling)
+{
+    sibling->monitor = bus_socket_monitor(sibling->config.zmq, sibling->socket,
+                                          ZMQ_EVENT_HANDSHAKE_SUCCEEDED | ZMQ_EVENT_DISCONNECTED);
+    if (sibling->monitor != NULL)
+        loop_add_socket(sibling->config.loop, sibling->monitor, &sibling->is_monitor_used,
+                        (struct loop_fn){on_event, sibling});
+    return sibling->monitor != NULL;
+}
+
 static void configure(void *socket, const struct sibling_config *config)
 {
     const int64_t frame_max = ADMIN_FRAME_BYTES_MAX;
     int failed = zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &frame_max, sizeof(frame_max));
 
     MUST(failed == 0 && config->reconnect_ms > 0);
-    set_option(socket, ZMQ_IMMEDIATE, config->queues_unconnected ? 0 : 1);
+    MUST(!config->queues_unconnected || !config->keeps_last_frames);
+    set_option(socket, ZMQ_IMMEDIATE, !config->queues_unconnected && !config->keeps_last_frames);
     set_option(socket, ZMQ_RECONNECT_IVL, config->reconnect_ms);
     set_option(socket, ZMQ_RECONNECT_IVL_MAX, config->reconnect_max_ms);
     if (config->queue_max > 0)
@@ -88,14 +117,18 @@ enum apm_err sibling_open(const struct sibling_config *config, struct sibling_cl
     if (socket == NULL)
         return APM_ERR_IO;
     configure(socket, config);
-    if (!connect_to(socket, config->path)) {
-        (void)zmq_close(socket);
-        return APM_ERR_CONFIG;
-    }
     struct sibling_client *sibling = mem_new(1, sizeof(*sibling));
     *sibling = (struct sibling_client){.config = *config, .socket = socket};
     loop_add_socket(config->loop, socket, &sibling->is_socket_used,
                     (struct loop_fn){on_readable, sibling});
+    if (config->keeps_last_frames && !add_monitor(sibling)) {
+        sibling_close(&sibling);
+        return APM_ERR_IO;
+    }
+    if (!connect_to(socket, config->path)) {
+        sibling_close(&sibling);
+        return APM_ERR_CONFIG;
+    }
     *ret_sibling = sibling;
     return APM_OK;
 }
@@ -106,6 +139,10 @@ void sibling_close(struct sibling_client **sibling)
 
     if (self == NULL)
         return;
+    if (self->monitor != NULL) {
+        loop_remove_socket(self->config.loop, self->monitor);
+        bus_socket_monitor_end(self->socket, self->monitor);
+    }
     loop_remove_socket(self->config.loop, self->socket);
     (void)zmq_close(self->socket);
     self->socket = NULL;
@@ -116,6 +153,8 @@ void sibling_close(struct sibling_client **sibling)
 
 bool sibling_send(struct sibling_client *sibling, struct span frame)
 {
+    if (sibling->monitor != NULL && !sibling->is_connected)
+        return false;
     sibling->is_socket_used = true;
     return zmq_send(sibling->socket, frame.data, frame.size, ZMQ_DONTWAIT) >= 0;
 }

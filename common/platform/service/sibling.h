@@ -19,6 +19,9 @@ struct sibling_config {
     const char *path;  /* from admin_path; read only by sibling_open */
     /* Lets frames wait for the connection. Otherwise sibling_send fails while there is none. */
     bool queues_unconnected;
+    /* Also delivers the frames that the service sent just before it ended. In return, a frame that
+     * had not left by then goes to the service's next process. Not with `queues_unconnected`. */
+    bool keeps_last_frames;
     uint16_t queue_max;        /* frames that wait to be sent; 0 for 1000 */
     uint16_t reconnect_ms;     /* between two attempts to connect */
     uint16_t reconnect_max_ms; /* the pause doubles up to this; 0 for a constant pause */

@@ -71,6 +71,7 @@ void relay_start(struct relay *relay)
     const struct sibling_config config = {.zmq = env->zmq,
                                           .loop = env->loop,
                                           .path = path,
+                                          .keeps_last_frames = true, /* refusals at its end */
                                           .queue_max = QUEUE_MAX,
                                           .reconnect_ms = 100,
                                           .reconnect_max_ms = 500,
