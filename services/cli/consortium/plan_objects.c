@@ -55,7 +55,7 @@ static void add_act(struct plan *plan, struct object_edits *edits)
     object_edits_write(edits, &writer);
     MUST(!writer.overflow);
     acts_add(&plan->acts, EVENT_ObjectsTransacted,
-             &(union event_payload){.ObjectsTransacted = {span_of(bytes, writer.size)}});
+             &(union event_payload){.ObjectsTransacted = {.changes = span_of(bytes, writer.size)}});
     edits->n = 0;
 }
 

@@ -197,7 +197,8 @@ static enum outcome judge_request(const struct inviter *inviter, const struct ca
     const struct authority *authority = replica_authority(inviter->replica);
     uint8_t record[CARD_BYTES_MAX];
     const union event_payload wish = {
-        .ValidatorAdded = {span_of(record, card_to_record(card, record)), expires_at_ms}};
+        .ValidatorAdded = {.card = span_of(record, card_to_record(card, record)),
+                           .expires_at_ms = expires_at_ms}};
     const struct hash id =
         approval_content(&inviter->roster->genesis->chain, EVENT_ValidatorAdded, &wish);
 

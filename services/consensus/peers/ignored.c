@@ -109,8 +109,9 @@ static bool is_open(const struct ignored *ignored, uint64_t until_ms)
 
 static bool is_void(const struct ignored *ignored, const struct card *card, uint64_t until_ms)
 {
-    const union event_payload removal = {
-        .ValidatorRemoved = {log_text(card->id), card->instance, until_ms}};
+    const union event_payload removal = {.ValidatorRemoved = {.id = log_text(card->id),
+                                                              .replaces = card->instance,
+                                                              .expires_at_ms = until_ms}};
 
     if (card->id[0] == 0) /* a recovery has seated it, and its card is not here yet */
         return false;
