@@ -340,7 +340,19 @@ as_baseline() { # COMMAND...
     "$@"
 }
 
-baseline_begin() { baseline_compile && as_baseline ours_begin; }
+baseline_has_own_library() {
+    local folder=$baseline_tree/build/services/libapm2
+    [[ ! -e $programs/clients ||
+        $(LD_LIBRARY_PATH=$folder ldd "$programs/clients") == *"$folder/"* ]]
+}
+
+baseline_begin() {
+    baseline_compile || return 1
+    baseline_has_own_library ||
+        fail "the loads ignore LD_LIBRARY_PATH, so the baseline would get this tree's library"
+    as_baseline ours_begin
+}
+
 baseline_version() { echo "baseline: $(as_baseline apm2 version | sed -n 1p)"; }
 baseline_pids() { as_baseline ours_pids; }
 baseline_nodes() { as_baseline ours_nodes; }
