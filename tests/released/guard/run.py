@@ -120,7 +120,7 @@ def main():
     parser.add_argument(
         "--quick",
         action="store_true",
-        help="for all but the two newest releases, `data` ends once the ledger has been replayed",
+        help="`data` opens only the two newest releases",
     )
     options = parser.parse_args()
     parts = options.parts or list(PARTS)
@@ -131,8 +131,8 @@ def main():
     report = Report()
     jobs = [(PARTS[part], TODAY, releases()) for part in parts if part != "data"]
     if "data" in parts:
-        only_replayed = [fixture.name for fixture in releases()[:-2]] if options.quick else []
-        jobs += [(check_release, TODAY, f, f.name in only_replayed) for f in releases()]
+        opened = releases()[-2:] if options.quick else releases()
+        jobs += [(check_release, TODAY, fixture) for fixture in opened]
     report.parts_side_by_side(jobs)
     report.finish()
 
