@@ -194,6 +194,18 @@ copy 0 --json <<<'not for the command'
 shows '.copied and (.name | startswith("n1-"))'
 must cmp seen.json "$DIR/genesis.json"
 
+# Every line and every part of a pipe counts.
+set_command $'cp "$APM2_BACKUP_FILE" no/such/folder\n  touch second-line'
+copy 1
+says 'backup_command exited with 1'
+[[ ! -e second-line ]] || fail "the command went on after a line had failed"
+set_command 'gzip -c no-such-file | cat >packed.gz'
+copy 1
+says 'backup_command exited with 1'
+set_command 'gzip -c "$APM2_BACKUP_FILE" | cat >packed.gz'
+copy 0
+must cmp <(gzip -dc packed.gz) "$backup"
+
 # A stop of the service ends all that the command has started, and is no failure of the copy.
 set_command 'trap "" TERM; sleep 600 & echo $! >child.new; mv child.new child; wait'
 "$APM2_BIN" --cluster "$DIR" ledger copy-backup >>printed 2>&1 &

@@ -75,7 +75,7 @@ backup:
   intervalHours: 24
   size: 20Gi
   className: ""
-  # A line for /bin/sh that copies each verified backup away; see docs/backup.md. The image has rclone.
+  # A shell command that copies each verified backup away; see docs/backup.md. The image has rclone.
   command: ""
   secret: ""                 # its credentials, which only the container `backup` sees, in /etc/apm2/backup
   egressPorts: [443]         # that the command connects to, for the NetworkPolicy

@@ -28,7 +28,9 @@ _Noreturn static void become_command(const struct conf *conf, const char *name)
         setenv("APM2_BACKUP_NAME", name, 1) == 0 &&
         setenv("APM2_BACKUP_GENESIS", conf_str(conf, SETTING_genesis), 1) == 0 &&
         unsetenv("APM2_PASSPHRASE_FILE") == 0 && sigprocmask(SIG_SETMASK, &none, NULL) == 0)
-        (void)execl("/bin/sh", "sh", "-c", conf_str(conf, SETTING_backup_command), (char *)NULL);
+        /* Debian 12's sh has no pipefail. */
+        (void)execl("/bin/bash", "bash", "-e", "-o", "pipefail", "-c",
+                    conf_str(conf, SETTING_backup_command), (char *)NULL);
     _exit(EXIT_CANNOT_RUN);
 }
 

@@ -1,9 +1,10 @@
 /*
  * copy_command - runs the setting backup_command for one backup, within a time limit.
  *
- * The command is a line for /bin/sh. It learns of the backup only through variables, so no name is
- * ever read as shell code. It has no terminal and no input, and its output goes to standard error.
- * No message here repeats the line, which may hold a secret.
+ * The command is a script for bash, which fails with any line or part of a pipe. It learns of the
+ * backup only through variables, so no name is ever read as shell code. It has no terminal and no
+ * input, and its output goes to standard error. No message here repeats the script, which may hold
+ * a secret.
  */
 #ifndef APM2_CLI_COPY_COMMAND_H
 #define APM2_CLI_COPY_COMMAND_H
