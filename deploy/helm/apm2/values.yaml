@@ -24,7 +24,7 @@ organisation:
     annotations: {}
     labels: {}
     # The type NodePort needs consensus, antiEntropy and clients, and puts them on the validator's
-    # card. After a change, run `apm2 consensus change-address` in its pod. greeting is optional, and
+    # card; docs/kubernetes.md says how to change them later. greeting is optional, and
     # serves `apm2 consensus find HOST:PORT`.
     nodePorts: {}            # as in {consensus: 30090, antiEntropy: 30091, clients: 30096}
     # Local keeps the addresses of clients, by which the node limits them, but only the pod's own

@@ -2,5 +2,6 @@
 
 int cmd_consensus_change_address(const struct invocation *invocation)
 {
-    return move_run(invocation);
+    return has_option(invocation, OPTION_card_only) ? move_card_only(invocation)
+                                                    : move_run(invocation);
 }

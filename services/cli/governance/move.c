@@ -196,6 +196,32 @@ static void report(const struct card *card)
                      ports.consensus, ports.anti_entropy, ports.clients);
 }
 
+int move_card_only(const struct invocation *invocation)
+{
+    struct command_error error = {0};
+    struct conf *conf = NULL;
+    struct card card;
+
+    enum apm_err err = invocation->n_args == 0
+                           ? node_conf_read(invocation, &conf, &error)
+                           : command_fail(&error, APM_ERR_USAGE,
+                                          "--card-only tells no other validator: leave out %s",
+                                          invocation->args[0]);
+    if (err == APM_OK) {
+        const char *key_file = conf_str(conf, SETTING_key_file);
+        const struct card_wish wish = {.address = conf_str(conf, SETTING_address),
+                                       .ports = port_plan_advertised(conf),
+                                       .conf = conf};
+        err = new_card_read(key_file, &wish, &card, &error);
+        if (err == APM_OK)
+            err = new_card_save(key_file, &card, &error);
+    }
+    if (err == APM_OK)
+        report(&card);
+    conf_destroy(&conf);
+    return err == APM_OK ? 0 : say_error(invocation, &error);
+}
+
 int move_run(const struct invocation *invocation)
 {
     struct command_error error = {0};

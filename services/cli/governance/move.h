@@ -13,4 +13,7 @@
  * others that have moved. Returns the exit code. */
 int move_run(const struct invocation *invocation);
 
+/* Makes the card agree with the settings. Needs neither genesis nor a running node. */
+int move_card_only(const struct invocation *invocation);
+
 #endif
