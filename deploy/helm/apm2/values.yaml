@@ -166,7 +166,7 @@ extraVolumeMounts: []        # as in [{name: db, mountPath: /db}]
 initContainers: []
 sidecars: []
 
-extraDeploy: []              # further objects, such as an Ingress for the gateway
+extraDeploy: []              # further objects, such as an Ingress for the gateway; templates in them stay text
 
 # ---- other parts ----
 

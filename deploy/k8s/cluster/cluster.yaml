@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: fa9876dc357cfeb0
+# Made from the chart by deploy/helm/generate. Digest: 751fb4a3a43838a3
 ---
 # Source: apm2/templates/network.yaml
 # Peers and clients may be anywhere: their keys are checked.

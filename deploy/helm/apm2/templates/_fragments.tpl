@@ -50,6 +50,12 @@ annotations: {{ toJson . }}
 {{- toJson $map }}
 {{- end }}
 
+{{- /* A size in MiB, or an amount of CPU in cores. */}}
+{{- define "apm2.amount" }}
+{{- $units := dict "" 1 "m" 0.001 "M" 0.953674 "Mi" 1 "G" 953.674 "Gi" 1024 "T" 953674 "Ti" 1048576 }}
+{{- mulf (regexFind "[0-9.]+" (toString .)) (get $units (regexFind "m|[MGT]i?" (toString .))) }}
+{{- end }}
+
 {{- /* The items of a list, to follow others. Like apm2.extraEnv and the rules, it begins with its own newline. */}}
 {{- define "apm2.items" }}
 {{- range . }}
@@ -62,11 +68,13 @@ annotations: {{ toJson . }}
 {{- $ := first . }}
 {{- $image := $.Values.image }}
 {{- $digest := get (dict "apm2" $image.digest "apm2-postgres" $image.postgresDigest "apm2-toolbox" $image.toolboxDigest) (index . 1) }}
-{{- $security := dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")) -}}
+{{- $theirs := $.Values.containerSecurityContext | default dict }}
+{{- $security := include "apm2.override" (list (dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true) $theirs) | fromJson }}
+{{- $_ := set $security "capabilities" (include "apm2.override" (list (dict "drop" (list "ALL")) $theirs.capabilities) | fromJson) -}}
 image: {{ with $image.registry }}{{ trimSuffix "/" . }}/{{ end }}{{ index . 1 }}{{ with $digest }}@{{ . }}{{ else }}:{{ $image.tag | default $.Chart.AppVersion }}{{ end }}
 imagePullPolicy: {{ $image.pullPolicy }}
 resources: {{ get $.Values.resources (index . 2) | default $.Values.resources.others | toJson }}
-securityContext: {{ include "apm2.override" (list $security $.Values.containerSecurityContext) }}
+securityContext: {{ toJson $security }}
 {{- end }}
 
 {{- /* Of .Values or .Values.gateway: further variables, to end the list `env`, and their sources. */}}

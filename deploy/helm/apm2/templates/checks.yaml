@@ -132,18 +132,28 @@
 {{- end }}
 {{- end }}
 
+{{- /* Helm merges a limit with the default request, and Kubernetes refuses a pod whose limit is lower. */}}
+{{- range $part, $resources := .Values.resources }}
+{{- range $kind := list "memory" "cpu" }}
+{{- $limit := dig "limits" $kind "" $resources }}
+{{- $request := dig "requests" $kind "" $resources }}
+{{- if and $limit $request (lt (include "apm2.amount" $limit | float64) (include "apm2.amount" $request | float64)) }}
+{{- fail (printf "resources.%s.limits.%s is %v, which is below its request of %v: raise it, or lower resources.%s.requests.%s" $part $kind $limit $request $part $kind) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- with dig "limits" "memory" "" .Values.resources.consensus }}
-{{- $inMiB := dict "M" 0.953674 "Mi" 1 "G" 953.674 "Gi" 1024 "T" 953674 "Ti" 1048576 }}
-{{- $limit := mulf (regexFind "[0-9.]+" .) (get $inMiB (regexFind "[MGT]i?" .)) }}
+{{- $limit := include "apm2.amount" . | float64 }}
 {{- $state := int64 $.Values.stateMemoryMiB }}
 {{- $source := "stateMemoryMiB" }}
 {{- with $.Values.room }}
-{{- $room := mulf (regexFind "[0-9.]+" .) (get $inMiB (regexFind "[MG]i" .)) | int64 }}
+{{- $room := include "apm2.amount" . | float64 | int64 }}
 {{- if gt $room $state }}{{ $state = $room }}{{ $source = print "room=" . }}{{ end }}
 {{- end }}
 {{- $needed := add 256 (mul 2 $state) }}
 {{- if lt (int64 $limit) $needed }}
-{{- fail (printf "resources.consensus.limits.memory is %s, but saving a state of %s takes up to %dMi, and all validators save at once: raise the limit" . $source $needed) }}
+{{- fail (printf "resources.consensus.limits.memory is %s, but saving a state of %s takes at least %dMi, and all validators save at once: raise the limit, and see stateMemoryMiB in values.yaml" . $source $needed) }}
 {{- end }}
 {{- end }}
 
