@@ -178,7 +178,10 @@ sees_only half acme observe get acme/7
 sees_only acme/7 acme observe list --prefix acme/
 sees_only . acme observe usage
 sees_only signatures acme proof get --object acme/price
-sees_only signatures acme proof get --observation acme/7 --kind Progress
+sees_only apm2-observation-proof acme proof get --observation acme/7 --kind Progress
+# acme may read the anchor's namespace, so it gets a certificate if later blocks exist already.
+shows '(.entries | length) == 1 and .anchor.record.namespace == "kernel"
+    and (.anchor | has("signatures") or has("certificate"))'
 sees_only deploy/ acme schema list
 sees_only bolt acme key name
 grep -q ffffffff out && fail "T0 is shown as a key: $(<out)"
