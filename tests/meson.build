@@ -3,6 +3,9 @@ unoptimised = ['-O0', '-U_FORTIFY_SOURCE']
 # Where it is installed, gold links the many test programs in half the time.
 quick_linker = get_option('b_sanitize') == 'none' ? cc.get_supported_link_arguments('-fuse-ld=gold') : []
 
+quick_check = declare_dependency(dependencies: check, link_args: '-Wl,--wrap=_mark_point',
+  link_with: static_library('sampled_marks', 'support/sampled_marks.c'))
+
 wire_print_dep = declare_dependency(dependencies: pure_dep,
   link_with: static_library('wire_print', 'support/wire_print.c',
     include_directories: root_inc, dependencies: pure_dep))
