@@ -71,8 +71,8 @@ def check_library(report, build, fixtures):
                 execute(["abidiff", *options, work.dir / "libapm2.abi", abi])
 
 
-def check_programs(report, build, fixtures):
-    """On a new cluster, which has the newest rules."""
+def check_programs(report, build, fixtures, chosen=None):
+    """On a new cluster, which has the newest rules. Runs the chosen releases' programs, or all."""
     with Workspace() as work:
         with report.step("the scenario plays on a new cluster"):
             cluster = DevCluster(work, build)
@@ -88,7 +88,7 @@ def check_programs(report, build, fixtures):
             expect_oldest_form(cluster, fixtures[0])
         with report.check("exit codes, JSON fields, routes and metrics"):
             wait_until(lambda: are_kept(promised(fixtures, *interface.LIVE_KINDS)), 30)
-        for fixture in fixtures:
+        for fixture in chosen or fixtures:
             folder = work.dir / fixture.name / "programs"
             folder.parent.mkdir()
             fixture.unpack(folder.parent, ["programs"])
@@ -120,19 +120,20 @@ def main():
     parser.add_argument(
         "--quick",
         action="store_true",
-        help="`data` opens only the two newest releases",
+        help="run only the data and programs of the two newest releases",
     )
     options = parser.parse_args()
-    parts = options.parts or list(PARTS)
+    parts = options.parts or [part for part in PARTS if not options.quick or part != "development"]
     if unknown := [part for part in parts if part not in PARTS]:
         parser.error(f"no part {unknown[0]}; there are {', '.join(PARTS)}")
     if not (TODAY.apm2.exists() and TODAY.library.exists()):
         parser.error("apm2 and libapm2.so are not built: run scripts/build")
     report = Report()
-    jobs = [(PARTS[part], TODAY, releases()) for part in parts if part != "data"]
+    chosen = releases()[-2:] if options.quick else releases()
+    jobs = [(check_programs, TODAY, releases(), chosen)] if "programs" in parts else []
+    jobs += [(PARTS[part], TODAY, releases()) for part in parts if part not in ("programs", "data")]
     if "data" in parts:
-        opened = releases()[-2:] if options.quick else releases()
-        jobs += [(check_release, TODAY, fixture) for fixture in opened]
+        jobs += [(check_release, TODAY, fixture) for fixture in chosen]
     report.parts_side_by_side(jobs)
     report.finish()
 
