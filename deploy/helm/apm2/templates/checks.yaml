@@ -129,6 +129,8 @@
 {{- fail (printf "a node does not start without %s: remove it from postgresql.parameters" $name) }}
 {{- else if and (eq (lower $name) "max_connections") (lt (int $value) 19) }}
 {{- fail "a node needs 16 connections beside PostgreSQL's 3 reserved ones: raise postgresql.parameters.max_connections to 19 or more" }}
+{{- else if and (regexMatch "(?i)^[0-9.]+ *[kmgt]i?b?$" (toString $value)) (not (regexMatch "[kMGT]B$" (toString $value))) (ne (lower $name) "cluster_name") }}
+{{- fail (printf "PostgreSQL does not know the unit in postgresql.parameters.%s=%s: write sizes with kB, MB, GB or TB, and minutes with min" $name $value) }}
 {{- end }}
 {{- end }}
 
