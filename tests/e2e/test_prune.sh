@@ -67,8 +67,11 @@ refused 'it is a folder.*--archive' apm2 --node n1 ledger verify-chain "$archive
 must apm2 --node n1 ledger diff --peer n2
 must apm2 --node n2 ledger diff --peer n1
 
-knows_growth() { [[ $(field n2 'disk | .database_bytes > 0 and .measured_ms > 0') == true ]]; }
-wait_until 60 "n2 knows how fast its database grows" knows_growth
+# The database and the saved states are measured separately, each at its own interval.
+knows_sizes() {
+    [[ $(field n2 'disk | .database_bytes > 0 and .measured_ms > 0 and .states_bytes > 0') == true ]]
+}
+wait_until 60 "n2 knows its sizes, and how fast its database grows" knows_sizes
 apm2 --node n2 consensus status >"$WORK/said"
 said '^disk  *database .* MiB, states .* KiB, free '
 
