@@ -69,7 +69,7 @@ must apm2 --node n2 ledger diff --peer n1
 
 # The database and the saved states are measured separately, each at its own interval.
 knows_sizes() {
-    [[ $(field n2 'disk | .database_bytes > 0 and .measured_ms > 0 and .states_bytes > 0') == true ]]
+    [[ $(field n2 'disk | all(.database_bytes, .measured_ms, .states_bytes; . > 0)') == true ]]
 }
 wait_until 60 "n2 knows its sizes, and how fast its database grows" knows_sizes
 apm2 --node n2 consensus status >"$WORK/said"
