@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: 751fb4a3a43838a3
+# Made from the chart by deploy/helm/generate. Digest: d0693fe542a16bae
 ---
 # Source: apm2/templates/network.yaml
 # Peers and clients may be anywhere: their keys are checked.

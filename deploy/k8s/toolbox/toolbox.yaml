@@ -1,4 +1,4 @@
-# Made from the chart by deploy/helm/generate. Digest: af92623f612a7a31
+# Made from the chart by deploy/helm/generate. Digest: 511dae17ccc1f948
 ---
 # Source: apm2/templates/toolbox.yaml
 # A client inside the cluster. No validator's pod needs an operator's key.
