@@ -11,7 +11,7 @@
 #include "tests/whole/database/server.h"
 #include "tests/whole/faults/faults.h"
 #include "tests/whole/system/disk.h"
-#include "tests/whole/workloads/worker.h"
+#include "tests/whole/workloads/reports.h"
 
 #define DAY_MS 86400000u
 
@@ -305,6 +305,8 @@ static void add_validator(void)
 
     site_start(site);
     ask_to_join(elder, site);
+    if (run.only != NULL && run_allows("removal during a join"))
+        joining_start_removal(elder, site);
     enact(EVENT_ValidatorAdded, NAMESPACE_KERNEL, card_field(&site->card).text);
     while (history.n_applied[EVENT_EpochChanged] == 0)
         job_sleep(SECOND);

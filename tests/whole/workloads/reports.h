@@ -49,6 +49,11 @@ void step_read_observations(struct worker *worker);
 /* Once the writers have ended, a client's list and the run's watch show the model's values. */
 void check_last_reads(struct worker *worker);
 
+/* ---- joining.c ---- */
+
+/* Before T0 adds the joiner, which is the last site. */
+void joining_start_removal(const struct site *other_witness, const struct site *joiner);
+
 /* ---- trials.c ---- */
 
 /* After the other workloads, tries what only a healthy cluster promises. */

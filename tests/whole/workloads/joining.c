@@ -1,0 +1,72 @@
+/* A removal that needs a joining node as its witness, in the moment when that node's anti-entropy
+ * still has the old validators. Random runs meet it too rarely, so only a scenario asks for it. */
+#include <signal.h>
+
+#include "common/platform/json/json_field.h"
+#include "tests/whole/checkers/history.h"
+#include "tests/whole/workloads/reports.h"
+
+#define ID "j/0"
+
+static struct worker remover = {.user = &run.admin, .number = 102};
+static const struct site *elder, *newcomer;
+
+static bool report(struct apm2_observation item)
+{
+    struct author author = {.key = run.admin.key, .session = worker_open_session(KEY_PATH)};
+    const bool is_stored =
+        author_report(&remover, &author, (struct apm2_report){.items = &item, .n_items = 1}, "");
+
+    apm2_session_close(&author.session);
+    return is_stored;
+}
+
+static void await_new_epoch(void)
+{
+    for (uint64_t epoch = 0; epoch < 2 && run.phase == PHASE_TROUBLE; job_sleep(10 * MS)) {
+        json_t *status = site_ask(newcomer, "status", "{}");
+        epoch = json_u64(status, "epoch");
+        json_decref(status);
+    }
+}
+
+static bool is_shown(const struct site *site)
+{
+    json_t *answer = site_ask_anti_entropy(
+        site, "observations",
+        phrase("{'op':'list','namespace':'%s','prefix':'" ID "'}", run.observing.space).text);
+    const bool has_values = json_array_size(json_object_get(answer, "values")) > 0;
+
+    json_decref(answer);
+    return has_values;
+}
+
+static void *remove_in_time(void *unused)
+{
+    while (history.n_applied[EVENT_ValidatorAdded] == 0)
+        job_sleep(MS);
+    /* The new epoch waits, and the newcomer's anti-entropy gets ready in the old one. */
+    for (const struct site *site = run.sites; site < newcomer; site++)
+        site->host->holds_results_until_us = true_us + 3 * SECOND;
+    if (!report((struct apm2_observation){.id = ID, .kind = "Last", .json = "1"}))
+        return NULL;
+    await_new_epoch();
+    if (run.phase != PHASE_TROUBLE)
+        return NULL;
+    for (const struct site *site = run.sites; site < newcomer; site++)
+        if (site != elder && site->anti_entropy != NULL)
+            process_signal(site->anti_entropy, SIGKILL);
+    if (!report((struct apm2_observation){APM2_OBSERVE_REMOVE, .id = ID}))
+        return NULL;
+    job_sleep(3 * SECOND);
+    if (is_shown(newcomer))
+        violation("right values", "the new validator still shows " ID " after its removal");
+    return NULL;
+}
+
+void joining_start_removal(const struct site *other_witness, const struct site *joiner)
+{
+    elder = other_witness;
+    newcomer = joiner;
+    (void)job_start(this_job->process, remove_in_time, NULL);
+}
