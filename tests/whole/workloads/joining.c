@@ -59,8 +59,9 @@ static void *remove_in_time(void *unused)
     if (!report((struct apm2_observation){APM2_OBSERVE_REMOVE, .id = ID}))
         return NULL;
     job_sleep(3 * SECOND);
-    if (is_shown(newcomer))
-        violation("right values", "the new validator still shows " ID " after its removal");
+    for (const struct site *site = run.sites; site <= newcomer; site++)
+        if (!site->is_removed && is_shown(site))
+            violation("right values", "%s still shows " ID " after its removal", site->host->name);
     return NULL;
 }
 
