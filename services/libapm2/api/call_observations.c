@@ -49,14 +49,20 @@ static void succeed(struct apm2_call *call, json_t *result)
     call_end(call, NULL);
 }
 
-static void ask_again(struct apm2_call *call, uint64_t at_ms)
+static void begin_round(struct apm2_call *call, uint64_t at_ms)
 {
     struct observe_call *self = call->state;
 
     self->first = 0;
     self->resume_ms = at_ms;
-    canvass_begin(&self->canvass, &call->task);
     task_at(&call->task, at_ms);
+}
+
+/* The query has changed, so earlier requests and answers are dropped. */
+static void ask_again(struct apm2_call *call, uint64_t now_ms)
+{
+    canvass_begin(&((struct observe_call *)call->state)->canvass, &call->task);
+    begin_round(call, now_ms);
 }
 
 /* What the last node sent did not match its hash. */
@@ -226,7 +232,7 @@ static uint32_t choose_answer(struct observe_call *self)
     for (uint32_t i = 0; i < canvass->fanout.n_seats; i++) {
         uint32_t n = 0;
         for (uint32_t k = 0; seats_have(self->first, i) && k < canvass->fanout.n_seats; k++)
-            n += seats_have(canvass->answered, k) &&
+            n += seats_have(canvass->known, k) &&
                  json_equal(canvass->seats[i].answer, canvass->seats[k].answer);
         if (n > most)
             self->source = i;
@@ -238,8 +244,17 @@ static uint32_t choose_answer(struct observe_call *self)
 static void explain_read(struct apm2_call *call, struct apm2_error_detail *ret_detail)
 {
     const struct observe_call *self = call->state;
+    const uint32_t n_known = seats_count(self->canvass.known);
+    struct error_detail text;
 
-    if (self->has_differed)
+    if (self->has_differed && n_known < self->copies)
+        seats_fail(engine_seats(call->task.engine),
+                   explain(&text, APM_ERR_NOT_CURRENT,
+                           "%u of the %u nodes needed have answered: allow more time, or ask for "
+                           "fewer copies",
+                           n_known, self->copies),
+                   text.text, ret_detail);
+    else if (self->has_differed)
         seats_fail(
             engine_seats(call->task.engine), APM_ERR_NOT_CURRENT,
             "too few nodes gave the same answer: the values keep changing, or nodes are cut off",
@@ -303,10 +318,12 @@ static void step(struct apm2_call *call, uint64_t now_ms)
         !call_is_late(call, now_ms))
         return;
     self->has_differed = n_agreed < n_required;
-    if (self->has_differed)
-        ask_again(call, now_ms + AGAIN_MS);
-    else
+    if (self->has_differed) {
+        canvass_repeat(canvass);
+        begin_round(call, now_ms + AGAIN_MS);
+    } else {
         take(call, n_agreed, now_ms);
+    }
 }
 
 const char *call_observations_flaw(const struct apm2_observe_query *query)

@@ -37,11 +37,11 @@ const char *canvass_node(const struct canvass *canvass, uint32_t seat)
 
 static void forget(struct canvass *canvass)
 {
-    for (; canvass->answered != 0; canvass->answered &= canvass->answered - 1)
-        json_decref(canvass->seats[seats_first(canvass->answered)].answer);
+    for (; canvass->known != 0; canvass->known &= canvass->known - 1)
+        json_decref(canvass->seats[seats_first(canvass->known)].answer);
     free(canvass->seats);
     canvass->seats = NULL;
-    canvass->refused = canvass->busy = canvass->unsure = 0;
+    canvass->answered = canvass->refused = canvass->busy = canvass->unsure = 0;
 }
 
 static void reset(struct fanout *fanout, uint64_t now_ms)
@@ -88,9 +88,13 @@ static enum fanout_verdict hear(struct fanout *fanout, uint32_t seat, struct req
     canvass->refused &= ~seat_bit(seat);
     if (fanout->seats[seat].n_failures == 0 || own->why.error[0] != 0)
         canvass->unsure &= ~seat_bit(seat);
+    if (seats_have(canvass->known, seat))
+        json_decref(own->answer);
+    canvass->known &= ~seat_bit(seat);
     own->answer = (*reply)->answer != NULL ? read_answer((*reply)->answer) : NULL;
     if (json_is_object(own->answer)) {
         canvass->answered |= seat_bit(seat);
+        canvass->known |= seat_bit(seat);
         return FANOUT_HEARD;
     }
     json_decref(own->answer);
@@ -118,6 +122,12 @@ void canvass_begin(struct canvass *canvass, struct task *owner)
     forget(canvass);
     fanout_release(&canvass->fanout);
     canvass->fanout = (struct fanout){.owner = owner, .rules = &rules};
+}
+
+void canvass_repeat(struct canvass *canvass)
+{
+    canvass->fanout.called &= ~(canvass->answered | canvass->refused);
+    canvass->answered = canvass->refused = 0;
 }
 
 void canvass_release(struct canvass *canvass)

@@ -19,6 +19,7 @@ struct canvass {
 
     struct fanout fanout;
     uint64_t answered, refused, busy; /* sets of seats */
+    uint64_t known;                   /* they have an `answer`, of this round or an earlier one */
     uint64_t unsure;                  /* the request has left for them, without a reply */
     bool was_reseated;                /* after requests had left */
     struct canvass_seat {
@@ -30,6 +31,9 @@ struct canvass {
 
 /* Also to begin again, with the members as they are. */
 void canvass_begin(struct canvass *canvass, struct task *owner);
+/* Begins another round of the same query. Requests under way go on, and each node's answer stays
+ * until its next one, so that slow nodes count too. */
+void canvass_repeat(struct canvass *canvass);
 void canvass_release(struct canvass *canvass);
 /* Call it first in each step. */
 void canvass_collect(struct canvass *canvass, uint64_t now_ms);

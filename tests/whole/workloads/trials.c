@@ -14,7 +14,7 @@
 #define FLOOD_REPORTS 2u
 
 static struct worker tester = {.number = 100}, greedy = {.number = 101};
-static bool has_flood, has_cleanup, has_slow_clock;
+static bool has_flood, has_cleanup, has_slow_clock, has_slow_nodes;
 
 static void settle(void)
 {
@@ -70,6 +70,66 @@ static void try_slow_clock(const struct author *remover)
         violation("no silent loss", "a write from a slow clock after a removal is not listed");
     json_decref(answer);
     apm2_session_close(&slow.session);
+}
+
+/* ---- slow nodes ---- */
+
+/* NULL: it has failed. */
+static char *read_copies(const struct author *author, uint32_t copies, uint64_t timeout_ms)
+{
+    const struct apm2_observe_query query = {.size = sizeof(query),
+                                             .what = APM2_OBSERVE_GET,
+                                             .space = run.observing.space,
+                                             .id = "w/0",
+                                             .copies = copies,
+                                             .timeout_ms = timeout_ms};
+    char *text = NULL;
+
+    return apm2_observe_read(author->session, &query, &text, &tester.detail) ? text : NULL;
+}
+
+static void expect_copies(const struct author *author, uint32_t copies)
+{
+    char *text = read_copies(author, copies, 30000);
+
+    if (text == NULL)
+        violation("patient reads", "a read of %u copies fails: %s", copies, tester.detail.text);
+    json_t *answer = json_loads(text, 0, NULL);
+    if (number_at(answer, "nodes") < copies ||
+        number_at(json_array_get(json_object_get(answer, "values"), 0), "value") != 7)
+        violation("patient reads", "a read of %u copies gives %.400s", copies, text);
+    json_decref(answer);
+    free(text);
+}
+
+static void delay_answers(const struct site *site, uint32_t delay_ms)
+{
+    struct net_path *path = &net_paths[site->host->index][this_host()->index];
+
+    path->slow_us = (uint32_t)(delay_ms * MS);
+    path->slow_until_us = NEVER;
+}
+
+/* Two nodes answer later than a client usually waits, each at its own pace. */
+static void try_slow_nodes(const struct author *author)
+{
+    const struct phrase cause = phrase("%u of the %u nodes", run.n_sites - 1, run.n_sites);
+
+    (void)write_one(author, (struct apm2_observation){.id = "w/0", .kind = "Last", .json = "7"},
+                    "");
+    settle();
+    delay_answers(&run.sites[0], 4000);
+    const char *early = read_copies(author, run.n_sites, 3500);
+    if (early != NULL || strcmp(tester.detail.error, "NOT_CURRENT") != 0 ||
+        strstr(tester.detail.text, cause.text) == NULL)
+        violation("patient reads", "a read with too little time ends with %.400s",
+                  early != NULL ? early : tester.detail.text);
+    expect_copies(author, run.n_sites);
+    delay_answers(&run.sites[1], 5500);
+    expect_copies(author, run.n_sites - 1);
+    expect_copies(author, run.n_sites);
+    delay_answers(&run.sites[0], 0);
+    delay_answers(&run.sites[1], 0);
 }
 
 /* ---- clean-up ---- */
@@ -231,6 +291,8 @@ static void *run_trials(void *unused)
             try_quota(&author);
         if (has_flood && run.observing.quota == 0)
             try_flood(&author);
+        if (has_slow_nodes)
+            try_slow_nodes(&author);
     }
     apm2_session_close(&author.session);
     apm2_session_close(&tester.session);
@@ -242,6 +304,7 @@ void try_tenants(void)
     has_cleanup = run_has("clean-up", 6);
     has_slow_clock = run_has("write after a removal", 4);
     has_flood = run_has("greedy tenant", 6);
+    has_slow_nodes = run.only != NULL && run_allows("slow answers");
     if (run.rules >= 4)
         job_join(job_start(process_new(run.admin.host), run_trials, NULL));
 }
