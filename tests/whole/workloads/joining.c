@@ -30,15 +30,24 @@ static void await_new_epoch(void)
     }
 }
 
-static bool is_shown(const struct site *site)
+static void expect_removed(const struct site *site)
 {
-    json_t *answer = site_ask_anti_entropy(
-        site, "observations",
-        phrase("{'op':'list','namespace':'%s','prefix':'" ID "'}", run.observing.space).text);
-    const bool has_values = json_array_size(json_object_get(answer, "values")) > 0;
+    const struct phrase query =
+        phrase("{'op':'list','namespace':'%s','prefix':'" ID "'}", run.observing.space);
+    const uint64_t until_us = true_us + 4 * SECOND;
+    const json_t *values = NULL;
+    json_t *answer = NULL;
 
+    for (; values == NULL; job_sleep(100 * MS)) {
+        if (true_us > until_us)
+            violation("progress", "%s does not list " ID, site->host->name);
+        json_decref(answer);
+        answer = site_ask_anti_entropy(site, "observations", query.text);
+        values = json_object_get(answer, "values");
+    }
+    if (json_array_size(values) > 0)
+        violation("right values", "%s still shows " ID " after its removal", site->host->name);
     json_decref(answer);
-    return has_values;
 }
 
 static void *remove_in_time(void *unused)
@@ -60,8 +69,8 @@ static void *remove_in_time(void *unused)
         return NULL;
     job_sleep(3 * SECOND);
     for (const struct site *site = run.sites; site <= newcomer; site++)
-        if (!site->is_removed && is_shown(site))
-            violation("right values", "%s still shows " ID " after its removal", site->host->name);
+        if (!site->is_removed)
+            expect_removed(site);
     return NULL;
 }
 
