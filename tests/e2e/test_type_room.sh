@@ -17,6 +17,7 @@ change_log() { # TIMES: twice as many versions, which alternate
     for _ in $(seq "$1"); do cat two.json; done | must apm2 event submit - --timeout 2m
 }
 has_versions() { [[ $(query n1 'SELECT count(prefix) FROM schema_v1') == "$1" ]]; }
+has_last_version() { [[ $(apm2 schema history log/ --json | jq '.versions[-1].version') == 552 ]]; }
 
 must "$APM2_BIN" dev up --dir "$DIR" --net "$E2E_NET" --parameter rules_version=5
 new_policy other
@@ -65,6 +66,7 @@ expect 0 apm2 namespace plan kernel.yaml
 await_healthy_status
 shows '.notices | any(.text | contains("versions of types")) | not'
 change_log 150
+wait_until 30 "the registry has the last version" has_last_version
 expect 0 apm2 schema history --json
 shows '(.versions | length == 512) and [.versions[] | select(.prefix == "past/").version] == [1, 3]'
 expect 0 apm2 schema history log/ # of 556 versions, 44 are gone, and one of them is a policy's
