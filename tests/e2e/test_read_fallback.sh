@@ -14,7 +14,7 @@ import apm2
 questions = [{}] if sys.argv[1] == "list" else [{}, {"resource": "db/primary"}]
 with apm2.connect() as session, apm2.connect(confirmed=True) as strict:
     for args in questions:
-        answer = session.ask("leases", **args)
+        answer = session.ask("leases", timeout=30, **args)
         assert answer["confirmed"] is False and answer["leases"][0]["holder"] == "alice", answer
         for asker, more in (session, {"confirmed": True}), (strict, {}):
             try:
