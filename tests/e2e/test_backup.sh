@@ -199,8 +199,14 @@ grep -q "^next: give the node a new database" "$WORK/verify" || fail "$(<"$WORK/
 query $node "$flip"
 apm2 dev restart $node >"$WORK/restart" 2>&1 && fail "$node starts on a damaged ledger"
 grep -q "^next: .*--node $node ledger repair" "$WORK/restart" || fail "$(<"$WORK/restart")"
-apm2 --node $node doctor >"$WORK/doctor" 2>&1 && fail "doctor finds nothing"
-grep -q "next: .*ledger repair" "$WORK/doctor" || fail "doctor: $(<"$WORK/doctor")"
+doctor_names_repair() {
+    apm2 --node $node doctor >"$WORK/doctor" 2>&1 && fail "doctor finds nothing $1"
+    grep -q "next: .*ledger repair" "$WORK/doctor" || fail "doctor $1: $(<"$WORK/doctor")"
+}
+doctor_names_repair "after a crash"
+# Each new process answers for a moment before it fails.
+grep -q event=started <(timeout 10 tail -n 0 -F "$DIR/$node/log/consensus.log") || true
+doctor_names_repair "just after a start"
 apm2 --node $node --yes ledger repair >"$WORK/repair" 2>&1 || fail "repair: $(<"$WORK/repair")"
 wait_until 60 "$node is healthy" is_healthy $node
 

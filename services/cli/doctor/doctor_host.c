@@ -5,6 +5,8 @@
 #include <sys/resource.h>
 #include <sys/timex.h>
 
+#include "common/platform/json/json_field.h"
+#include "common/platform/os/clock.h"
 #include "common/platform/service/admin.h"
 #include "common/platform/service/program.h"
 #include "services/cli/cluster/ask.h"
@@ -16,6 +18,9 @@
 
 /* Sockets of 64 peers, 512 clients and as many that are shaking hands, files and threads. */
 #define DESCRIPTORS_MIN 4096u
+
+#define SETTLED_MS 2000u
+#define SETTLING_POLL_MS 100u
 
 void doctor_clock(struct doctor *doctor)
 {
@@ -111,16 +116,33 @@ static bool is_listening(const struct doctor *doctor, enum node_service service)
            admin_probe(path) == APM_OK;
 }
 
+/* A service in a crash loop answers for a moment after each start, so a new one is watched. */
+static enum apm_err ask_settled(const struct doctor *doctor, enum node_service service,
+                                json_t **ret_answer, struct command_error *ret_error)
+{
+    const struct question question = {
+        .verb = "service", .timeout_ms = DOCTOR_WAIT_MS, .service = node_service_name(service)};
+    const uint64_t until_ms = clock_mono_ms() + SETTLED_MS;
+
+    for (;; clock_sleep_ms(SETTLING_POLL_MS)) {
+        const enum apm_err err = ask_one(doctor->node, &question, ret_answer, ret_error);
+        if (err != APM_OK || json_u64(*ret_answer, "uptime_ms") >= SETTLED_MS ||
+            clock_mono_ms() >= until_ms)
+            return err;
+        json_decref(*ret_answer);
+        *ret_answer = NULL;
+    }
+}
+
 void doctor_versions(struct doctor *doctor)
 {
     uint32_t n_up = 0;
     for (enum node_service i = 0; i < NODE_SERVICE_END; i++) {
-        const struct question question = {
-            .verb = "service", .timeout_ms = DOCTOR_WAIT_MS, .service = node_service_name(i)};
         struct command_error error = {0};
         json_t *answer = NULL;
+        const enum apm_err err = ask_settled(doctor, i, &answer, &error);
         doctor->is_listening[i] = is_listening(doctor, i);
-        if (ask_one(doctor->node, &question, &answer, &error) != APM_OK) {
+        if (err != APM_OK) {
             say_down(doctor, i, error.message);
             continue;
         }
