@@ -3,7 +3,7 @@ project('apm2', 'c',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: [
-    'c_std=c2x', # C23, by the name that Debian 12's meson and gcc know
+    'c_std=c2x', # C23, by the name that Debian 12's meson knows
     'buildtype=debugoptimized',
     'warning_level=2',
     'b_ndebug=false',
@@ -11,16 +11,19 @@ project('apm2', 'c',
   ])
 
 cc = meson.get_compiler('c')
+# The fuzzers and the coverage of the core need clang.
+if cc.version().version_compare(cc.get_id() == 'clang' ? '<22' : '<16')
+  error('APM2 needs GCC 16 or later, but the C compiler is @0@ @1@. '.format(cc.get_id(), cc.version())
+    + 'Set CC to a newer one; docs/install.md says how to get it, under "Toolchain".')
+endif
 
 # OpenSSF compiler hardening, and the warnings we care about (STYLE).
 add_project_arguments('-D_GNU_SOURCE', '-pipe',
     '-Wconversion', '-Wshadow', '-Wstrict-prototypes', '-Wmissing-prototypes', '-Wvla',
-    '-Wundef', '-Wformat=2', '-Wimplicit-fallthrough', '-Werror=implicit',
-    '-Werror=incompatible-pointer-types', '-Werror=int-conversion',
+    '-Wundef', '-Wformat=2', '-Wimplicit-fallthrough',
     '-fvisibility=hidden', '-fstack-protector-strong', '-fno-strict-overflow',
-    '-fno-delete-null-pointer-checks',
-    cc.get_supported_arguments('-fstack-clash-protection', '-fcf-protection=full',
-      '-ftrivial-auto-var-init=zero'),
+    '-fno-delete-null-pointer-checks', '-fstack-clash-protection', '-ftrivial-auto-var-init=zero',
+    cc.get_supported_arguments('-fcf-protection=full'), # only on x86
   language: 'c')
 # Not asked of the compiler: it would be asked for each word alone, and say no.
 add_project_arguments('-include', meson.current_source_dir() / 'common/pure/base/banned.h', language: 'c')
